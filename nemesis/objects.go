@@ -63,7 +63,7 @@ func drawObjectSweep(seed int64, length time.Duration, choices []Choice) (plan [
 		percent := func(n time.Duration) time.Duration { return start + round*n/100 }
 		gap, now := fault.LogUniform(r, 200*time.Millisecond, 600*time.Millisecond), percent(2)
 		for i := r.IntN(len(control.Modes)); now < percent(40); i, now = i+1, now+fault.Between(r, gap/2, 3*gap/2) {
-			fail(control.Failure{Mode: control.Modes[i%len(control.Modes)]}, now, min(round/4, fault.Between(r, retryTime/4, retryTime)))
+			fail(control.Failure{Mode: control.Modes[i%len(control.Modes)]}, now, min(round/4, fault.Between(r, retryTime/2, retryTime)))
 		}
 		for i := 0; now < percent(72); i, now = i+1, now+fault.Between(r, gap, 3*gap) {
 			fail(control.Failure{Mode: persistent[i%len(persistent)], Times: control.Persistent}, now, min(giveUpTime, percent(92)-now))

@@ -68,7 +68,9 @@ func (s *Server) end(_ context.Context, r control.Rule) (last control.Outcome) {
 		if s.remove(f); f.Mode == control.Late && f.outcome.Failed > 0 {
 			s.applyFor(f, f.first)
 		}
-		last = f.outcome
+		if last = f.outcome; f.ranItsCourse() {
+			s.kinds[f.first.name].tested[f.String()] = true
+		}
 	}
 	return last
 }
@@ -87,7 +89,7 @@ func (s *Server) report(context.Context, control.Rule) control.Report {
 		report.Tried[name] = make(map[string]bool)
 		for _, f := range control.Required {
 			if f.Mode.Applies(k.writes, k.conditional) {
-				report.Tried[name][f.String()] = k.failures[f.String()] > 0
+				report.Tried[name][f.String()] = k.tested[f.String()]
 			}
 		}
 	}

@@ -1,7 +1,9 @@
 package objectstore
 
 import (
+	"cmp"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -17,17 +19,22 @@ type rule struct {
 	control.Rule
 	outcome control.Outcome
 	since   time.Time
-	first   *request      // nil until it has caught one
-	caught  chan struct{} // closed then
-	decided chan response // gets the response to that request
-	held    bool          // it has yet to get one
+	// when its first and its latest attempt failed
+	began, latest time.Time
+	retried       time.Time     // when an attempt was let through
+	first         *request      // nil until it has caught one
+	caught        chan struct{} // closed then
+	decided       chan response // gets the response to that request
+	held          bool          // it has yet to get one
 }
 
 // A kind is all requests with one name.
 type kind struct {
 	writes, conditional bool
 	last                time.Time
-	failures            map[string]int // by their descriptions
+	callers             map[netip.Addr]time.Time // when each last sent one
+	failures            map[string]int           // by their descriptions
+	tested              map[string]bool          // those that have run their course
 }
 
 // maxKinds limits the names that are told apart. Others count as their method.
@@ -54,7 +61,7 @@ func (s *Server) dispatch(r *request) (response, *rule) {
 			return s.fail(f, r), nil
 		}
 		got := s.apply(r)
-		f.outcome.Retry = got.status
+		f.outcome.Retry, f.retried = got.status, time.Now()
 		return got, nil
 	}
 	if len(s.rules) == 0 || s.ignored != "" && strings.Contains(r.URL.Path, s.ignored) {
@@ -81,10 +88,11 @@ func (s *Server) note(r *request) {
 		r.name = r.Method + " /"
 	}
 	if s.kinds[r.name] == nil {
-		s.kinds[r.name] = &kind{writes: r.writes(), failures: make(map[string]int)}
+		s.kinds[r.name] = &kind{writes: r.writes(), callers: make(map[netip.Addr]time.Time), failures: make(map[string]int), tested: make(map[string]bool)}
 	}
 	k := s.kinds[r.name]
 	k.conditional, k.last = k.conditional || r.isConditional(), time.Now()
+	k.callers[r.caller] = k.last
 }
 
 // accepts reports whether a rule may catch a request. A write whose condition fails would show
@@ -96,6 +104,10 @@ func (s *Server) accepts(f *rule, r *request) bool {
 	if _, refused := s.store.checkConditions(r); refused && r.writes() {
 		return false
 	}
+	if f.Prefix == "" && f.Times == 1 && (s.isRecovering(r.caller) || s.isLastUndisturbed(r)) {
+		f.since = time.Now()
+		return false
+	}
 	const patience, recent = time.Second, 5 * time.Second
 	for _, other := range s.kinds {
 		likely := time.Since(other.last) < recent && time.Since(f.since) < patience
@@ -104,6 +116,29 @@ func (s *Server) accepts(f *rule, r *request) bool {
 		}
 	}
 	return true
+}
+
+// isRecovering reports whether a node has just retried a request. It gets the time to finish that
+// operation, since further failures would hide the outcome.
+func (s *Server) isRecovering(caller netip.Addr) bool {
+	const rest = 100 * time.Millisecond
+	return slices.ContainsFunc(s.rules, func(f *rule) bool { return f.outcome.Caller == caller && time.Since(f.retried) < rest })
+}
+
+// isLastUndisturbed reports whether other nodes send such requests too, and all wait to retry one.
+// One node must go on, or nobody observes what happens between a failure and its retry.
+func (s *Server) isLastUndisturbed(r *request) bool {
+	waiting := 0
+	for caller, last := range s.kinds[r.name].callers {
+		switch {
+		case caller == r.caller:
+		case slices.ContainsFunc(s.rules, func(f *rule) bool { return f.outcome.Caller == caller && f.outcome.Retry == 0 }):
+			waiting++
+		case time.Since(last) < time.Second:
+			return false
+		}
+	}
+	return waiting > 0
 }
 
 // rank is lowest for the kind that a rule prefers. Writes get most of the failures.
@@ -122,6 +157,7 @@ var errorCodes = map[int]gofakes3.ErrorCode{
 // fail makes one attempt fail.
 func (s *Server) fail(f *rule, r *request) response {
 	var got response
+	f.began, f.latest = cmp.Or(f.began, time.Now()), time.Now()
 	if f.outcome.Failed++; f.Mode == control.After || f.Mode == control.Lost {
 		got = s.applyFor(f, r)
 	}
@@ -133,6 +169,15 @@ func (s *Server) fail(f *rule, r *request) response {
 		return got
 	}
 	return response{}
+}
+
+// ranItsCourse reports whether a fault has failed all the attempts that it could. A caller has
+// given up if it has been silent for longer than any backoff would explain. One that keeps trying
+// for long may never do so.
+func (f *rule) ranItsCourse() bool {
+	const firstBackoff, long = 2 * time.Second, 14 * time.Second
+	gaveUp := time.Since(f.latest) > firstBackoff+2*f.latest.Sub(f.began)
+	return f.outcome.Failed >= f.Times || f.outcome.Failed > 0 && (gaveUp || time.Since(f.began) >= long)
 }
 
 // applyFor executes a request whose caller does not learn of that.

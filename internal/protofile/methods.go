@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"rift/internal/base/lists"
@@ -32,24 +31,26 @@ func Open(description []byte) (Methods, error) {
 	if err := proto.Unmarshal(description, &set); err != nil {
 		return nil, err
 	}
-	files, err := protodesc.NewFiles(&set)
+	all, err := Link(set.File)
+	if err == nil {
+		opened.Store(string(description), all)
+	}
+	return all, err
+}
+
+// Link returns the methods in some files, which must include their imports.
+func Link(set []*descriptorpb.FileDescriptorProto) (all Methods, _ error) {
+	files, err := protodesc.NewFiles(&descriptorpb.FileDescriptorSet{File: set})
 	if err != nil {
 		return nil, err
 	}
-	all := MethodsIn(files)
-	opened.Store(string(description), all)
-	return all, nil
-}
-
-// MethodsIn returns the methods in some files.
-func MethodsIn(files *protoregistry.Files) (all Methods) {
 	for file := range files.RangeFiles {
 		for _, service := range Items(file.Services()) {
 			all = append(all, Items(service.Methods())...)
 		}
 	}
 	slices.SortFunc(all, func(a, b protoreflect.MethodDescriptor) int { return cmp.Compare(a.FullName(), b.FullName()) })
-	return all
+	return all, nil
 }
 
 // Items returns the elements of one of protoreflect's lists.

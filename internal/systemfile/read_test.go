@@ -133,7 +133,7 @@ func TestEachMistakeHasOneLine(t *testing.T) {
 		{"port: 8080", "port:", `kv.yaml:4: port: missing value: must be a number from 1 to 65535`},
 		{"port: 8080", "port: 1\nport: 2", `kv.yaml:5: port: already set on line 4`},
 		{"port: 8080", "port: 1\nimage: kv", `kv.yaml:5: image: conflicts with program: set only one of program, image, dockerfile, debian`},
-		{"port: 8080", "port: 1\nredis:", `kv.yaml:6: http: conflicts with redis: set only one of client, http, sql, redis, etcd`},
+		{"port: 8080", "port: 1\nredis:", `kv.yaml:6: http: conflicts with redis: set only one of client, http, grpc, sql, redis, etcd`},
 		{"port: 8080", "port: 1\nname: my store", `kv.yaml:5: name: invalid value "my store": must be letters, digits, - and _`},
 		{"port: 8080", "port: 1\nclients: db", `kv.yaml:5: clients: invalid value "db": the file has no roles`},
 		{"port: 8080", "port: 1\nname: a: b", `kv.yaml:5: invalid YAML: the line is indented too far, or`},
@@ -144,7 +144,7 @@ func TestEachMistakeHasOneLine(t *testing.T) {
 		{"port: 8080", "port: 1\noptions: {name: x}", `kv.yaml:5: options.name: its variable $NAME already exists`},
 		{"port: 8080", "port: 1\nrecovery: 30", `kv.yaml:5: recovery: invalid value "30": must be a duration, such as 30s or 2m`},
 		{"port: 8080", "port: 1\nsurvives: [kil]\nrecovery: 3s", `kv.yaml:5: survives: invalid value "kil" (did you mean "kill"?)`},
-		{"port: 8080", "port: 1\nfunctions: [read]", `kv.yaml:5: functions: only allowed with client and redis: the functions of http are already known`},
+		{"port: 8080", "port: 1\nfunctions: [read]", `kv.yaml:5: functions: only allowed with client, redis, etcd: the functions of http are already known`},
 		{"port: 8080", "", `kv.yaml:1: port: missing: must be the TCP port that the nodes listen on`},
 		{"program: ./kv", "program: ./vk", `kv.yaml:1: program: cannot find "./vk": there is no file `},
 		{"program: ./kv", "program: .", `kv.yaml:1: program: "." is a directory`},
@@ -159,7 +159,7 @@ func TestEachMistakeHasOneLine(t *testing.T) {
 		{"http:", "client: python3 clint.py\nx-http:", `kv.yaml:5: client: cannot find "clint.py": there is no file`},
 		{"http:", "client: ./none\nx-http:", `kv.yaml:5: client: cannot find "./none": there is no file`},
 		{"http:", "client: no-such-program-at-all\nx-http:", `kv.yaml:5: client: cannot find "no-such-program-at-all" in $PATH`},
-		{"http:", "x-http:", `kv.yaml:1: no client: set one of client, http, sql`},
+		{"http:", "x-http:", `kv.yaml:1: no client: set one of client, http, grpc, sql`},
 	} {
 		_, err := Read(write(t, "kv.yaml", strings.Replace(kv, c.old, c.new, 1), "kv", "", "client.py", ""))
 		var all yamlconf.Errors

@@ -47,7 +47,7 @@ func TestAClusterIsFormedWhenAllNodesAgreeAndServe(t *testing.T) {
 		{"one is no member", played{views: map[string]history.View{"n1": {Leader: "n1", Voters: both[:1]}}}, "n1 reports 1 of 2 voters"},
 		{"one does not serve", played{views: map[string]history.View{"n1": follows("n1"), "n2": follows("n1")}, mute: "n2"}, "n2 is not serving: mute"},
 	} {
-		if got := (Probe{tc.cluster.View, tc.cluster.serves}).Missing(t.Context(), all); got != tc.missing {
+		if got := (Probe{View: tc.cluster.View, Serves: tc.cluster.serves}).Missing(t.Context(), all); got != tc.missing {
 			t.Errorf("%s: %q, want %q", tc.name, got, tc.missing)
 		}
 	}
@@ -66,5 +66,18 @@ func TestFormWaitsAndSaysWhatItWaitedFor(t *testing.T) {
 	cancel()
 	if err := Wait(over, func(context.Context) string { return "n1 is down" }); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "n1 is down") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestFollowersNeedNotNameTheirLeader(t *testing.T) {
+	alone := history.View{Leader: "default", Voters: []string{"default"}}
+	for missing, c := range map[string]played{
+		"":                         {views: map[string]history.View{"n1": alone, "n2": {}}},
+		"n2 is not serving: mute":  {views: map[string]history.View{"n1": alone, "n2": {}}, mute: "n2"},
+		"n1 reports 1 of 2 voters": {views: map[string]history.View{"n1": alone, "n2": alone}},
+	} {
+		if got := (Probe{c.View, c.serves, true}).Missing(t.Context(), []harness.Node{{Name: "n1"}, {Name: "n2"}}); got != missing {
+			t.Errorf("got %q, want %q", got, missing)
+		}
 	}
 }

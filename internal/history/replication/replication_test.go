@@ -333,3 +333,15 @@ func TestASnapshotCountsOnlyAfterItsNodeHasReturned(t *testing.T) {
 		}
 	}
 }
+
+func TestServersThatAllLeadAreNoShards(t *testing.T) {
+	for third, want := range map[string]bool{leader: false, "follower": true} {
+		tracker := NewTracker(history.Test{Nodes: 4, Roles: []string{"back", "front", "front", "front"}})
+		for i, state := range []string{history.Up, leader, leader, third} {
+			tracker.View(history.View{Node: fmt.Sprint("n", i+1), State: state, Internal: i == 0})
+		}
+		if s := tracker.Summary(); s.HasLeader != want || (s.Writers == ShardWriters) != want {
+			t.Errorf("with a %s: got %+v", third, s.Profile)
+		}
+	}
+}

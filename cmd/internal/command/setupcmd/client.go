@@ -222,7 +222,7 @@ func (a app) useCluster(ctx context.Context, spec harness.Spec, o clientFlags) e
 // useClient checks the client, or executes the operations on standard input.
 func (a app) useClient(ctx context.Context, s *clientcheck.Session, o clientFlags) error {
 	if o.check {
-		return a.checkClient(ctx, s, o.test.OpTimeout)
+		return a.checkClient(ctx, s, o.test)
 	}
 	t := clientcheck.Talk{
 		Functions: runspec.FunctionNames(s.Nodes[0].System), Open: s.Open, Timeout: o.test.OpTimeout,
@@ -245,9 +245,9 @@ func (a app) useClient(ctx context.Context, s *clientcheck.Session, o clientFlag
 	return t.Run(ctx, os.Stdin)
 }
 
-func (a app) checkClient(ctx context.Context, s *clientcheck.Session, limit time.Duration) error {
+func (a app) checkClient(ctx context.Context, s *clientcheck.Session, o runspec.Options) error {
 	subject := clientcheck.Subject{
-		Functions: s.Nodes[0].System.Functions(), Timeout: limit, Secrets: exchange.RedactorFor(s.Nodes[0].System, s.Test),
+		Functions: s.Nodes[0].System.Functions(), Timeout: o.OpTimeout, Secrets: exchange.RedactorFor(s.Nodes[0].System, s.Test),
 		Own: s.File.OperationSpecs(), TryChecks: func(each func(string, error)) { s.TryChecks(ctx, each) },
 	}
 	subject.Binder, _ = s.Nodes[0].System.(clientcheck.Binder)
@@ -290,6 +290,13 @@ func (a app) checkClient(ctx context.Context, s *clientcheck.Session, limit time
 	if err != nil {
 		return err
 	}
+	fit = lists.Filter(fit, func(w workloads.Workload) bool {
+		err := o.CheckKeys(w.Name)
+		if err != nil {
+			fmt.Fprintf(a.Out, "- not supported: the workload %s\n    %v\n", w.Name, err)
+		}
+		return err == nil
+	})
 	if wrong > 0 || len(fit) == 0 {
 		a.Exit = command.ExitInvalid
 	}

@@ -54,6 +54,7 @@ END`},
 	"docs/guides/fixes.md":        {before: failedRun + `sed 's/^import sys/import os, sys/; s/log.flush()/&; os.fsync(log.fileno())/' kv.py | install /dev/stdin fixed.py`},
 	"docs/guides/go.md": {before: `GOFLAGS= # the reader runs go test in a module beside the clone
 		mkdir ../rift && mv * ../rift && cp ../rift/docs/examples/store/* . && go mod init example.com/kv`},
+	"docs/guides/grpc.md": {before: etcdTools},
 	"docs/guides/loop.md": {programs: []string{"jq"}, before: yourStore},
 	"docs/guides/reproduce.md": {
 		// The durability workload sees any lost write, whereas a register may be overwritten first.

@@ -26,7 +26,7 @@ type Docs struct {
 
 // parts maps each file to its generators, by the name of their markers.
 func (d Docs) parts() map[string]map[string]func() (string, error) {
-	kinds := slices.Concat(nemesis.Kinds, nemesis.SimulatedKinds)
+	kinds := slices.Concat(nemesis.Kinds, nemesis.SimulatedKinds, nemesis.ObjectKinds)
 	return map[string]map[string]func() (string, error){
 		"reference/histories.md":   {"example": d.example, "values": guarantees},
 		"reference/faults.md":      {"faults": faultSections(kinds, faultUse)},

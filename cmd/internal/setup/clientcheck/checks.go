@@ -157,7 +157,8 @@ var checks = []check{
 func tryLarge(t *trial) error {
 	for i, size := range []int{100, 4_000, 64_000, 1_000_000} {
 		k, value := t.key(), strconv.Quote(padding.Value(i, size))
-		if _, err := t.call(step{f: "write", key: k, value: value}); err != nil && i == 0 {
+		expanded, _ := padding.Expand([]byte(value))
+		if _, err := t.call(step{f: "write", key: k, value: string(expanded)}); err != nil && i == 0 {
 			return &outcomeError{fmt.Sprintf("a write of %d bytes", size), err, "ok"}
 		} else if err != nil {
 			if next := t.play(step{"write", t.key(), "1", ""}); next != nil {
@@ -165,8 +166,8 @@ func tryLarge(t *trial) error {
 			}
 			return nil
 		}
-		if got, err := t.call(step{f: "read", key: k}); err != nil || !same(string(got), value) {
-			return fmt.Errorf("a read of %d bytes returned %.60s (%d bytes)", len(value), outcomeOf(got, err), len(got))
+		if got, err := t.call(step{f: "read", key: k}); err != nil || !same(string(padding.Contract(got)), value) {
+			return fmt.Errorf("a read of %d bytes returned %s", size, outcomeOf(padding.Contract(got), err))
 		}
 	}
 	return nil

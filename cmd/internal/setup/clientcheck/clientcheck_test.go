@@ -4,12 +4,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/workloads"
 )
 
 // silentClient never answers.
@@ -80,6 +82,34 @@ func TestAClientMayHaveOneSetAndNoEmptyStrings(t *testing.T) {
 		}
 		if err != nil || failed != lossy || offers["values"] == lossy || !offers["set"] || offers["set-full"] || offers["prefix"] {
 			t.Errorf("lossy %t: failed %t, error %v, workloads %v", lossy, failed, err, offers)
+		}
+	}
+}
+
+// narrowClient does something else with a value of over a kilobyte.
+type narrowClient struct {
+	modestClient
+	habit string
+	stuck bool
+}
+
+func (c *narrowClient) Invoke(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	switch large := len(op.Value) > 1000; {
+	case large && c.habit == "cuts":
+		op.Value = append(op.Value[:1000:1000], '"')
+	case large || c.stuck:
+		c.stuck = c.habit == "hangs"
+		return nil, errors.New("internal error")
+	}
+	return c.modestClient.Invoke(ctx, op)
+}
+
+func TestLargeValuesAreOfferedOnlyIfTheyDoNoHarm(t *testing.T) {
+	for habit, want := range map[string]bool{"refuses": true, "cuts": false, "hangs": false} {
+		c := &narrowClient{modestClient: modestClient{values: make(map[string]json.RawMessage)}, habit: habit}
+		fit, _ := Run(t.Context(), Subject{Functions: []string{"read", "write"}, Clients: []harness.Client{c}, Timeout: time.Minute}, func(Result) {})
+		if got := slices.ContainsFunc(fit, func(w workloads.Workload) bool { return w.Name == "values" }); got != want {
+			t.Errorf("a store that %s: offered is %t", habit, got)
 		}
 	}
 }

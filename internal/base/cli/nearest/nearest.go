@@ -17,6 +17,9 @@ func Name(given string, allowed []string) string {
 	best, distance := "", max(len(given)/3, 2)+1
 	for _, name := range allowed {
 		d := levenshtein.ComputeDistance(given, name)
+		if d == 2 && letters(name) == letters(given) { // a swap is one mistake
+			d = 1
+		}
 		if d < distance || d == distance && best != "" && letters(name) == letters(given) {
 			best, distance = name, d
 		}

@@ -77,7 +77,7 @@ func (s Series) Items() ([]Item, error) {
 	cheap := len(rest) - lists.Count(rest, func(it Item) bool { return it.style == eachFault || it.style == elections || it.style == clocks })
 	novel, others := l.workloads()
 	later := interleave(hits, interleave(novel, l.settings()), slices.Concat(random, l.scenarios(idle)))
-	return slices.Concat(l.scenarios(objectErrors), first, l.features(), rest[:cheap], probes, later, rest[cheap:], others), nil
+	return slices.Concat(l.scenarios(objectErrors), first, l.moreObjectErrors(), l.features(), rest[:cheap], probes, later, rest[cheap:], others), nil
 }
 
 func (it Item) openingTime() time.Duration {
@@ -119,7 +119,7 @@ func (l lister) scenarios(styles ...*style) (all []Item) {
 		case onlyOnce:
 			it.Weight = 0
 		case thrice:
-			it.Opening, it.Weight = 3, 2*randomWeight
+			it.Opening, it.Weight = 3, randomWeight
 		case perDisk:
 			it.Opening = l.disks
 		case perPortion:
@@ -192,6 +192,9 @@ func (l lister) workloads() (novel, others []Item) {
 func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 	works := store.Works()
 	opens := func(w provoke.Work) bool {
+		if l.Stateless && w.Activity == provoke.CatchUp { // such nodes have little to catch up on
+			return false
+		}
 		return l.Cluster == history.Simulated && slices.Contains([]provoke.Activity{provoke.CatchUp, provoke.Admin, provoke.Stall, provoke.Cancel}, w.Activity)
 	}
 	for _, w := range works {

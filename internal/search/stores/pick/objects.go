@@ -15,6 +15,16 @@ var objectErrors = staged(30*time.Second, style{
 	workloads: [][]use{{currentRegisters, lastingSets, lastingRegisters, appends, logs, queues}},
 })
 
+// moreObjectErrors returns a second item of that style. A node that handles one request at a time
+// gets through few failures in a run.
+func (l lister) moreObjectErrors() []Item {
+	items := l.scenarios(objectErrors)
+	for i := range items {
+		items[i].Name = "more " + items[i].Name
+	}
+	return items
+}
+
 // sdkTime is how long clients wait in such a run. What matters is how a store responds once its SDK
 // has given up.
 const sdkTime = 16 * time.Second

@@ -49,14 +49,19 @@ func (s Spec) checkKeys() error {
 	return nil
 }
 
+// CheckKeys returns an error if a workload needs $KEY in a request that lacks it.
+func (o Options) CheckKeys(workload string) error {
+	o.Workload = workload
+	if _, err := New(o); errors.Is(err, errNoKey) {
+		return err
+	}
+	return nil
+}
+
 // WithoutKeyless returns the workloads without those that need $KEY in a request that lacks it. If
 // none would be left, it returns all, so that running them reports the request.
 func (o Options) WithoutKeyless(workloads []string) []string {
-	left := slices.DeleteFunc(slices.Clone(workloads), func(name string) bool {
-		o.Workload = name
-		_, err := New(o)
-		return errors.Is(err, errNoKey)
-	})
+	left := slices.DeleteFunc(slices.Clone(workloads), func(name string) bool { return o.CheckKeys(name) != nil })
 	if len(left) == 0 {
 		return workloads
 	}

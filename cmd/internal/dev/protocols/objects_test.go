@@ -1,0 +1,69 @@
+package protocols
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"rift/harness"
+	"rift/harness/need"
+	"rift/internal/history/faultclass"
+	"rift/internal/objectstore/control"
+	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/guarantee"
+)
+
+const (
+	objectsSource = repository + "/docs/examples/objects"
+	objectsFile   = `roles:
+  db: {program: ./server, run: [$RETRIES], port: 8080}
+  s3: {service: s3, buckets: [data]}
+options: {retries: careful}
+http:
+  read: GET /$KEY
+  write: {put: /$KEY, body: $VALUE}
+`
+)
+
+func TestASweepFindsEachWrongRetry(t *testing.T) {
+	p, sweep := newProject(t, objectsSource, objectsFile), "sim kv.yaml --nemesis s3-sweep:no-kills --time 20s --rate 60 --concurrency 24 --op-timeout 5s --seed 1"
+	p.rift(1, sweep+" --set retries=eager -w register")
+	p.rift(1, sweep+" --set retries=hopeful -w durability", "3 attempts failed in all")
+	p.rift(1, "replay store/latest", "byte-identical")
+}
+
+func TestACorrectStatelessStoreNeedsNoDiskOrFailover(t *testing.T) {
+	p := newProject(t, objectsSource, objectsFile)
+	p.rift(0, "soak kv.yaml --cluster sim --runs 4 --rate 40 --jobs 1 --seed 1 --name s", "needs no failover")
+	var s ledger.Soak
+	if err := json.Unmarshal([]byte(p.read("store/s/soak.json")), &s); err != nil {
+		t.Fatal(err)
+	}
+	power, s3 := guarantee.Find(s.Guarantees, guarantee.Durability, faultclass.Power), guarantee.Find(s.Guarantees, guarantee.Durability, faultclass.Objects)
+	if !power.RuledOut || s3.Injected < 20 || s3.Checklist.Done < len(control.Required) || s3.Result == guarantee.Held {
+		t.Errorf("the cell for power failures is %+v, and that for S3 errors %+v", power, s3)
+	}
+}
+
+func TestFaultsReachTheServiceOnRealNodes(t *testing.T) {
+	need.Machine(t, harness.LocalAble())
+	p := newProject(t, objectsSource, objectsFile)
+	plan := p.withPlan(`at 1s on request:"PUT /data/" s3-error one status=503 times=3 for 3s`)
+	p.rift(1, "run kv.yaml --cluster local --set retries=hopeful -w durability --time 6s --rate 50 --op-timeout 10s"+plan, "S3 refused PUT /data/")
+}
+
+func TestAnUnsupportedRequestCausesNoFinding(t *testing.T) {
+	// The store takes every refusal for a success.
+	file := strings.Replace(objectsFile, "put: /$KEY", `put: "/$KEY%3Ftagging"`, 1)
+	p := newProject(t, objectsSource, strings.Replace(file, "$VALUE}", "$VALUE, ok: [200, 500]}", 1))
+	p.rift(2, "sim kv.yaml -w register --nemesis none --time 10s --rate 40 --concurrency 24 --op-timeout 5s --seed 1", "does not support the parameter tagging")
+}
+
+func TestOnlyTheLinksOfADependencyGetFaults(t *testing.T) {
+	p, run := newProject(t, objectsSource, objectsFile), "sim kv.yaml --nodes 2 -w register --time 8s --rate 60 --seed 1"
+	p.rift(0, run+p.withPlan("at 1s partition isolate-one for 500ms\nat 4s on response:PUT close-connections one mode=message for 2s"))
+	if ran := p.read("store/latest/ran.txt"); !strings.Contains(ran, "n1>n2 n2>n1") || !strings.Contains(ran, `the response to "PUT /data/#" was lost`) {
+		t.Errorf("the faults were:\n%s", ran)
+	}
+	p.rift(64, run+p.withPlan("at 1s kill n1 for 1s"), `"n1"`)
+}

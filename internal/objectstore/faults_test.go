@@ -1,0 +1,145 @@
+package objectstore
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"testing/iotest"
+	"time"
+
+	"rift/internal/base/bubble"
+	"rift/internal/objectstore/control"
+)
+
+// A faulty is a server with its controls.
+type faulty struct {
+	*testing.T
+	control.Client
+	server *Server
+	url    string
+}
+
+func newFaulty(t *testing.T) faulty {
+	s := New([]string{"data"}, "")
+	api, controls := httptest.NewServer(s), httptest.NewServer(s.Controls())
+	t.Cleanup(api.Close)
+	t.Cleanup(controls.Close)
+	return faulty{t, control.Client{Address: netip.MustParseAddrPort(controls.Listener.Addr().String())}, s, api.URL + "/data/"}
+}
+
+// send makes one attempt, and returns its status, the content of an object, or "broken".
+func (f faulty) send(method, key, body string) string {
+	request := must(http.NewRequest(method, f.url+key, strings.NewReader(body)))
+	request.Header.Set(ifMatch, "*")
+	if body == "old" {
+		request.Header = make(http.Header)
+	}
+	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	if err != nil {
+		return "broken"
+	}
+	defer response.Body.Close()
+	switch content, err := io.ReadAll(response.Body); {
+	case err != nil:
+		return "broken"
+	case method == http.MethodGet && response.StatusCode == http.StatusOK:
+		return string(content)
+	}
+	return fmt.Sprint(response.StatusCode)
+}
+
+// arm returns when a rule is waiting. It takes a step once that has caught a request.
+func (f faulty) arm(failure control.Failure, prefix string, step func(context.Context, int) (control.Outcome, error)) {
+	var steps sync.WaitGroup
+	f.Cleanup(steps.Wait)
+	steps.Go(func() {
+		must(f.Catch(context.Background(), control.Rule{ID: 1, Failure: failure, Prefix: prefix, Callers: []netip.Addr{f.Address.Addr()}}))
+		must(step(context.Background(), 1))
+	})
+	for armed := false; !armed; runtime.Gosched() {
+		f.server.mu.Lock()
+		armed = len(f.server.rules) > 0
+		f.server.mu.Unlock()
+	}
+}
+
+func TestEachFailureHasItsEffect(t *testing.T) {
+	// The first attempt, a read, two retries, another write, and a read after the fault's end.
+	for failure, want := range map[control.Failure]string{
+		{Mode: control.Before, Status: 503, Times: 1}:                  "[503 old 200 200 200 later] 1 0",
+		{Mode: control.Before, Status: 500, Times: control.Persistent}: "[500 old 500 500 200 later] 3 0",
+		{Mode: control.After, Status: 500, Times: 2}:                   "[500 new 500 200 200 later] 2 2",
+		{Mode: control.Lost, Times: 1}:                                 "[broken new 200 200 200 later] 1 1",
+		{Mode: control.Conflict, Status: 409, Times: 1}:                "[409 old 200 200 200 later] 1 0",
+		{Mode: control.Late, Times: 1}:                                 "[broken old 200 200 200 new] 1 1",
+	} {
+		f := newFaulty(t)
+		f.send("PUT", "wal-1", "old")
+		f.arm(failure, "PUT /data/wal", f.Inject)
+		expect(t, f.send("PUT", "index-1", "old"), 200)
+		put := func(content string) string { return f.send("PUT", "wal-1", content) }
+		got := []string{put("new"), f.send("GET", "wal-1", ""), put("new"), put("new"), put("later")}
+		outcome := must(f.End(t.Context(), 1))
+		expect(t, fmt.Sprint(append(got, f.send("GET", "wal-1", "")), outcome.Failed, outcome.Applied), want)
+	}
+}
+
+func TestTheReportHasWhatEachRequestLacks(t *testing.T) {
+	f := newFaulty(t)
+	f.send("PUT", "k1", "old")
+	f.arm(control.Failure{Mode: control.Lost, Times: 1}, "", f.Inject)
+	expect(t, []string{f.send("GET", "k1", ""), f.send("PUT", "k1?tagging", "x"), f.send("GET", "k1", "")}, "[broken 501 old]")
+	must(f.End(t.Context(), 1))
+	expect(t, must(f.Report(t.Context())), `{map[GET /data/#:map[a lost response:true an error at every attempt:false]] [the parameter tagging in "PUT /data/#"]}`)
+}
+
+func TestARequestPassesIfItsFaultIsNotInjected(t *testing.T) {
+	f := newFaulty(t)
+	f.arm(control.Failure{Mode: control.Late, Times: 1}, "", f.End)
+	expect(t, []string{f.send("PUT", "k", "old"), f.send("GET", "k", "")}, "[200 old]")
+}
+
+func TestAnIncompleteUploadStoresNothing(t *testing.T) {
+	f := newFaulty(t)
+	f.server.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("PUT", "/data/k", iotest.TimeoutReader(strings.NewReader("half"))))
+	expect(t, f.send("GET", "k", ""), 404)
+}
+
+func TestAPersistentFailureCountsOnlyIfItOutlastsTheRetries(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := rule{Rule: control.Rule{Failure: control.Failure{Mode: control.Before, Status: 503, Times: control.Persistent}}}
+		for range 3 {
+			new(Server).fail(&f, nil)
+			time.Sleep(time.Second)
+		}
+		expect(t, f.ranItsCourse(), false)
+		time.Sleep(6 * time.Second)
+		expect(t, f.ranItsCourse(), true)
+	})
+}
+
+func TestOneNodeGoesOnWhileTheOthersWaitToRetry(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		for nodes, want := range map[int]string{1: "[true]", 2: "[true false]", 3: "[true true false]"} {
+			s := New([]string{"data"}, "")
+			var writes []*request
+			for i := range byte(nodes) {
+				writes = append(writes, &request{Request: httptest.NewRequest("PUT", "/data/k", nil), name: "PUT", caller: netip.AddrFrom4([4]byte{3: i})})
+				s.note(writes[i])
+			}
+			var caught []bool
+			for _, r := range writes {
+				caught = append(caught, !s.isLastUndisturbed(r))
+				s.rules = append(s.rules, &rule{outcome: control.Outcome{Caller: r.caller}})
+			}
+			expect(t, caught, want)
+		}
+	})
+}
