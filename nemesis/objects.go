@@ -57,13 +57,14 @@ func drawObjectSweep(seed int64, length time.Duration, choices []Choice) (plan [
 	}
 	// The backoff of the usual SDKs takes a few seconds for a retry, and longer for all.
 	const longestRound, retryTime, giveUpTime = time.Minute, 3 * time.Second, 15 * time.Second
+	single := append([]control.Mode{control.Lost, control.After}, control.Modes...) // these show a bug only by chance
 	persistent := []control.Mode{control.Before, control.Before, control.After, control.Before, control.Conflict, control.Lost}
 	round := length / (1 + length/longestRound)
 	for start := time.Duration(0); round > 0 && start+round <= length; start += round {
 		percent := func(n time.Duration) time.Duration { return start + round*n/100 }
 		gap, now := fault.LogUniform(r, 200*time.Millisecond, 600*time.Millisecond), percent(2)
-		for i := r.IntN(len(control.Modes)); now < percent(40); i, now = i+1, now+fault.Between(r, gap/2, 3*gap/2) {
-			fail(control.Failure{Mode: control.Modes[i%len(control.Modes)]}, now, min(round/4, fault.Between(r, retryTime/2, retryTime)))
+		for i := r.IntN(len(single)); now < percent(40); i, now = i+1, now+fault.Between(r, gap/2, 3*gap/2) {
+			fail(control.Failure{Mode: single[i%len(single)]}, now, min(round/4, fault.Between(r, retryTime/2, retryTime)))
 		}
 		for i := 0; now < percent(72); i, now = i+1, now+fault.Between(r, gap, 3*gap) {
 			fail(control.Failure{Mode: persistent[i%len(persistent)], Times: control.Persistent}, now, min(giveUpTime, percent(92)-now))

@@ -45,11 +45,22 @@ func (s *Server) serve(r *request) response {
 	s.mu.Lock()
 	got, catcher := s.dispatch(r)
 	s.mu.Unlock()
-	if catcher != nil {
-		return <-catcher.decided
+	if catcher == nil {
+		return got
+	}
+	got = <-catcher.decided
+	s.mu.Lock()
+	applied := catcher.outcome.Applied > 0
+	s.mu.Unlock()
+	if applied {
+		time.Sleep(suspense)
 	}
 	return got
 }
+
+// suspense is how long a write that was applied takes to fail. Other nodes can then read and
+// overwrite it, even if its caller retries at once.
+const suspense = 500 * time.Millisecond
 
 // dispatch returns the response to a request, or the rule that has caught it.
 func (s *Server) dispatch(r *request) (response, *rule) {

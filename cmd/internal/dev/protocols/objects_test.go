@@ -26,9 +26,9 @@ http:
 )
 
 func TestASweepFindsEachWrongRetry(t *testing.T) {
-	p, sweep := newProject(t, objectsSource, objectsFile), "sim kv.yaml --nemesis s3-sweep:no-kills --time 20s --rate 60 --concurrency 24 --op-timeout 5s --seed 1"
-	p.rift(1, sweep+" --set retries=eager -w register")
-	p.rift(1, sweep+" --set retries=hopeful -w durability", "3 attempts failed in all")
+	p, sweep := newProject(t, objectsSource, objectsFile), "sim kv.yaml --nemesis s3-sweep:no-kills --op-timeout 5s --seed 1"
+	p.rift(1, sweep+" --set retries=eager -w register --time 40s --rate 100 --concurrency 15")
+	p.rift(1, sweep+" --set retries=hopeful -w durability --time 20s --rate 60 --concurrency 24", "3 attempts failed in all")
 	p.rift(1, "replay store/latest", "byte-identical")
 }
 
