@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -51,7 +52,11 @@ func docsCommand() *cobra.Command {
 
 // Docs returns the generator for the documentation in dir. Its examples run in this process.
 func Docs(dir string) docsgen.Docs {
-	return docsgen.Docs{Dir: dir, Run: func(args ...string) (exit int, out string, err error) {
+	var commands []string
+	for _, s := range sections[:mainSections+1] {
+		commands = append(commands, strings.Fields(s.names)...)
+	}
+	return docsgen.Docs{Dir: dir, Commands: commands, Run: func(args ...string) (exit int, out string, err error) {
 		var stdout, stderr bytes.Buffer
 		exit = Run(context.Background(), args, &stdout, &stderr)
 		if stderr.Len() > 0 {

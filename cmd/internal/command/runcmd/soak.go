@@ -108,10 +108,10 @@ Exit codes:
   1  a violation was found that --known does not list, or that --base lacks
   2  evidence is missing, or a run may hide a failure; the verdict says which
   3  the tests could not be run`,
-		Example: `  rift soak -- go test ./...
-  rift soak --check './tool verify' -- ./tool import data.csv
-  rift soak kv.yaml
+		Example: `  rift soak kv.yaml
   rift soak kv.yaml --time 8h --known known.txt
+  rift soak -- go test ./...
+  rift soak --check './tool verify' -- ./tool import data.csv
   rift soak kv.yaml --time 3m --base ../main/kv.yaml
   rift soak --resume
   rift soak --time 30m --run-time 25s --rate 150 --workloads register,set,bank --seed 7

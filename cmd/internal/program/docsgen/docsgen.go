@@ -20,6 +20,8 @@ import (
 // Docs is the manual's directory.
 type Docs struct {
 	Dir string
+	// Commands lists those whose whole help the manual has.
+	Commands []string
 	// Run runs a rift command, and returns its exit code and output.
 	Run func(args ...string) (exit int, out string, err error)
 }
@@ -32,6 +34,7 @@ func (d Docs) parts() map[string]map[string]func() (string, error) {
 		"reference/faults.md":      {"faults": faultSections(kinds, faultUse)},
 		"reference/disks.md":       {"states": diskStates},
 		"reference/commands.md":    {"commands": d.commands},
+		"reference/flags.md":       {"flags": d.flags},
 		"internals/benchmarks.md":  {"faults": d.faultTimes},
 		"guides/kubernetes.md":     {"faults": faultSections(nemesis.KubernetesKinds, faultUse)},
 		"reference/system-file.md": systemFileParts(),
@@ -115,6 +118,19 @@ func table(rows [][]string) string {
 func (d Docs) commands() (string, error) {
 	_, out, err := d.Run("help", "--all")
 	return "```text\n" + out + "```", err
+}
+
+// flags returns a section with the whole help of each command.
+func (d Docs) flags() (string, error) {
+	var b strings.Builder
+	for _, name := range d.Commands {
+		_, out, err := d.Run("help", name, "--all")
+		if err != nil {
+			return "", err
+		}
+		fmt.Fprintf(&b, "## rift %s\n\n```text\n%s```\n\n", name, out)
+	}
+	return b.String(), nil
 }
 
 // link returns a link from checker/README.md to a file in the repository.
