@@ -3,6 +3,7 @@ package nemesis
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -21,7 +22,11 @@ import (
 // from what they have stored.
 const ObjectSweep = "s3-sweep"
 
-var objectSweep = Kind{Name: ObjectSweep, Targets: []string{One}, Named: []string{WithoutKills}, Fits: objects.Error.Fits}
+// BeforeCrashes is the target with which that sweep fails one write at a time, and kills all nodes
+// after each.
+const BeforeCrashes = "crashes"
+
+var objectSweep = Kind{Name: ObjectSweep, Targets: []string{One}, Named: []string{WithoutKills, BeforeCrashes}, Fits: objects.Error.Fits}
 
 // ObjectKinds lists the kinds of fault that need the S3 service.
 var ObjectKinds = asBases([]Kind{objects.Error})
@@ -41,6 +46,9 @@ func drawObjectSweep(seed int64, length time.Duration, choices []Choice) (plan [
 		return nil, choices
 	}
 	r := history.Rand(seed, "nemesis/"+ObjectSweep)
+	if others = slices.Delete(slices.Clone(choices), at, at+1); slices.Contains(choices[at].Targets, BeforeCrashes) {
+		return drawObjectCrashes(r, length), others
+	}
 	var free []time.Duration // from when each lane is
 	add := func(f history.PlannedFault, at, lasts time.Duration) {
 		lane := slices.IndexFunc(free, func(from time.Duration) bool { return from <= at })
@@ -78,7 +86,25 @@ func drawObjectSweep(seed int64, length time.Duration, choices []Choice) (plan [
 		}
 		add(history.PlannedFault{Kind: processes.Kill.Name, Target: All}, percent(94), down)
 	}
-	return plan, slices.Delete(slices.Clone(choices), at, at+1)
+	return plan, others
+}
+
+// drawObjectCrashes generates the faults for [BeforeCrashes]. How long each takes depends on the
+// store, so the last ones may not run.
+func drawObjectCrashes(r *rand.Rand, length time.Duration) (plan []history.PlannedFault) {
+	const period, lateness, wait, down = 4 * time.Second, 3 * time.Second, 8 * time.Second, 300 * time.Millisecond
+	for i, at := r.IntN(len(control.BeforeCrashes)), min(time.Second, length/10); len(plan) == 0 || at+period < length; i, at = i+1, at+period {
+		failure := history.PlannedFault{
+			Kind: objects.Error.Name, Target: One, Args: objects.Arguments(control.BeforeCrashes[i%len(control.BeforeCrashes)]),
+			For: history.Duration(lateness), Trigger: &history.Trigger{On: history.OnRequest, Within: history.Duration(wait)},
+		}
+		atOnce := &history.Trigger{On: history.OnFault, Match: failure.Kind, Then: true, SinceHeal: true, Within: noWait, Anyway: true}
+		for _, f := range []history.PlannedFault{failure, {Kind: processes.Kill.Name, Target: All, For: history.Duration(down), Trigger: atOnce}} {
+			f.Lane, f.Seed, f.At = "s3", int64(r.Uint64()>>12), history.Duration(at.Truncate(time.Millisecond))
+			plan = append(plan, f)
+		}
+	}
+	return plan
 }
 
 func (t *triggered) awaitObject(ctx context.Context, f *objects.Fault, nodes []string) (*occasion, error) {

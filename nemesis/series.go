@@ -7,6 +7,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/sched"
+	"rift/nemesis/internal/fault"
 )
 
 // A series is a fault, and the faults that follow it in its lane with "then".
@@ -53,7 +54,11 @@ func (r *Runner) keepFirst(ctx context.Context, s *series, a *activeFault, until
 	if a.planned.UntilNext && s.untilNext != nil {
 		lasting = s.untilNext
 	}
-	if r.keep(lasting, a, until); ctx.Err() == nil {
+	r.keep(lasting, a, until)
+	if f, ok := a.fault.(fault.Prolonger); ok {
+		f.Prolong(lasting, r.Cluster)
+	}
+	if ctx.Err() == nil {
 		r.armNext(ctx, s)
 	}
 	return r.heal(ctx, a)

@@ -93,7 +93,9 @@ func (r *Runner) runTriggered(ctx, waiting context.Context, s *series, armed fun
 			near = fault.OnOccasion(ctx, fault.Occasion{Fault: p.ID, Node: s.node})
 		}
 		e, err := r.inject(near, a, r.Record.Now()+time.Duration(p.For/2))
-		e.Summary = fmt.Sprintf("%s (planned %s, which did not occur in time)", e.Summary, p.Trigger)
+		if !p.Trigger.SinceHeal || p.Trigger.Within > noWait {
+			e.Summary = fmt.Sprintf("%s (planned %s, which did not occur in time)", e.Summary, p.Trigger)
+		}
 		t.finish(time.Duration(a.tried.Load()), e, err)
 		return t.last(ctx)
 	}
@@ -289,3 +291,6 @@ func fellInto(call history.Event, at time.Duration) bool {
 	const soon = 50 * time.Millisecond
 	return call.Rare && call.Lead > 0 && at-call.Time < soon
 }
+
+// noWait is the wait of a trigger that only makes its fault follow the heal of another.
+const noWait = history.Duration(time.Millisecond)

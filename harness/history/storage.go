@@ -9,8 +9,8 @@ type Storage struct {
 	Stateless bool `json:"stateless,omitempty"`
 	HasFiles  bool `json:"has_files,omitempty"`
 	// Requests has the kinds of request that the S3 service got while faults were waiting for one.
-	// For each, it says which of the failures on a checklist it has had.
-	Requests map[string]map[string]bool `json:"requests,omitempty"`
+	// For each, it lists the faults that have given it each of the failures on a checklist.
+	Requests map[string]map[string][]int `json:"requests,omitempty"`
 	// Unsupported describes the requests that the service does not implement.
 	Unsupported []string `json:"unsupported,omitempty"`
 	// ServiceLost means that the service did not respond at the end.

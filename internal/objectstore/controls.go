@@ -17,6 +17,7 @@ func (s *Server) Controls() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle(control.CatchPath, handler(s, s.catch))
 	mux.Handle(control.InjectPath, handler(s, s.inject))
+	mux.Handle(control.SettlePath, handler(s, s.settle))
 	mux.Handle(control.EndPath, handler(s, s.end))
 	mux.Handle(control.ReportPath, handler(s, s.report))
 	return mux
@@ -63,13 +64,28 @@ func (s *Server) inject(_ context.Context, r control.Rule) control.Outcome {
 	return f.outcome
 }
 
+func (s *Server) settle(ctx context.Context, r control.Rule) control.Outcome {
+	f := lists.First(s.rules, func(f *rule) bool { return f.ID == r.ID && f.outcome.Failed > 0 })
+	if f == nil {
+		return control.Outcome{}
+	}
+	for ctx.Err() == nil && !f.ranItsCourse() {
+		s.pause()
+	}
+	return f.outcome
+}
+
 func (s *Server) end(_ context.Context, r control.Rule) (last control.Outcome) {
 	for _, f := range lists.Filter(s.rules, func(f *rule) bool { return f.ID == r.ID }) {
 		if s.remove(f); f.Mode == control.Late && f.outcome.Failed > 0 {
 			s.applyFor(f, f.first)
 		}
 		if last = f.outcome; f.ranItsCourse() {
-			s.kinds[f.first.name].tested[f.String()] = true
+			tested := s.kinds[f.first.name].tested
+			tested[f.String()] = append(tested[f.String()], f.ID)
+		}
+		if f.Stall && last.Failed > 0 {
+			s.kinds[f.first.name].stalledUntil = time.Now().Add(control.StallTime)
 		}
 	}
 	return last
@@ -84,11 +100,11 @@ func (s *Server) remove(f *rule) {
 }
 
 func (s *Server) report(context.Context, control.Rule) control.Report {
-	report := control.Report{Tried: make(map[string]map[string]bool), Unsupported: slices.Clone(s.unsupported)}
+	report := control.Report{Tried: make(map[string]map[string][]int), Unsupported: slices.Clone(s.unsupported)}
 	for name, k := range s.kinds {
-		report.Tried[name] = make(map[string]bool)
-		for _, f := range control.Required {
-			if f.Mode.Applies(k.writes, k.conditional) {
+		report.Tried[name] = make(map[string][]int)
+		for _, f := range slices.Concat(control.Required, control.BeforeCrashes) {
+			if f.Applies(k.writes, k.conditional) {
 				report.Tried[name][f.String()] = k.tested[f.String()]
 			}
 		}

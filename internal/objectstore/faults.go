@@ -21,6 +21,7 @@ type rule struct {
 	since   time.Time
 	// when its first and its latest attempt failed
 	began, latest time.Time
+	final         bool          // the SDK has said that the latest attempt was its last
 	retried       time.Time     // when an attempt was let through
 	first         *request      // nil until it has caught one
 	caught        chan struct{} // closed then
@@ -34,7 +35,9 @@ type kind struct {
 	last                time.Time
 	callers             map[netip.Addr]time.Time // when each last sent one
 	failures            map[string]int           // by their descriptions
-	tested              map[string]bool          // those that have run their course
+	tested              map[string][]int         // the IDs of those that have run their course
+	stalledUntil        time.Time
+	missed              int // how often a rule has waited in vain since the last one
 }
 
 // maxKinds limits the names that are told apart. Others count as their method.
@@ -42,7 +45,12 @@ const maxKinds = 48
 
 // serve returns the response to a request, which a fault may hold and change.
 func (s *Server) serve(r *request) response {
-	s.mu.Lock()
+	for s.mu.Lock(); s.isStalled(r); {
+		if s.pause(); r.Context().Err() != nil {
+			s.mu.Unlock()
+			return response{}
+		}
+	}
 	got, catcher := s.dispatch(r)
 	s.mu.Unlock()
 	if catcher == nil {
@@ -56,6 +64,24 @@ func (s *Server) serve(r *request) response {
 		time.Sleep(suspense)
 	}
 	return got
+}
+
+// isStalled reports whether a request must wait because of [control.Failure.Stall]. A late write
+// needs others to overtake it, so they wait only once it has landed.
+func (s *Server) isStalled(r *request) bool {
+	if k := s.kinds[r.name]; k != nil && time.Now().Before(k.stalledUntil) {
+		return true
+	}
+	return slices.ContainsFunc(s.rules, func(f *rule) bool {
+		return f.Stall && f.Mode != control.Late && f.outcome.Failed > 0 && f.first.name == r.name && !r.repeats(f.first)
+	})
+}
+
+// pause releases the server's lock for a moment.
+func (s *Server) pause() {
+	s.mu.Unlock()
+	time.Sleep(200 * time.Millisecond)
+	s.mu.Lock()
 }
 
 // suspense is how long a write that was applied takes to fail. Other nodes can then read and
@@ -99,17 +125,17 @@ func (s *Server) note(r *request) {
 		r.name = r.Method + " /"
 	}
 	if s.kinds[r.name] == nil {
-		s.kinds[r.name] = &kind{writes: r.writes(), callers: make(map[netip.Addr]time.Time), failures: make(map[string]int), tested: make(map[string]bool)}
+		s.kinds[r.name] = &kind{writes: r.writes(), callers: make(map[netip.Addr]time.Time), failures: make(map[string]int), tested: make(map[string][]int)}
 	}
 	k := s.kinds[r.name]
 	k.conditional, k.last = k.conditional || r.isConditional(), time.Now()
-	k.callers[r.caller] = k.last
+	k.callers[r.caller], k.missed = k.last, 0
 }
 
 // accepts reports whether a rule may catch a request. A write whose condition fails would show
 // nothing.
 func (s *Server) accepts(f *rule, r *request) bool {
-	if f.first != nil || !slices.Contains(f.Callers, r.caller) || !f.Mode.Applies(r.writes(), r.isConditional()) || !strings.HasPrefix(r.name, f.Prefix) {
+	if f.first != nil || !slices.Contains(f.Callers, r.caller) || !f.Applies(r.writes(), r.isConditional()) || !strings.HasPrefix(r.name, f.Prefix) {
 		return false
 	}
 	if _, refused := s.store.checkConditions(r); refused && r.writes() {
@@ -119,12 +145,18 @@ func (s *Server) accepts(f *rule, r *request) bool {
 		f.since = time.Now()
 		return false
 	}
-	const patience, recent = time.Second, 5 * time.Second
+	patience, recent := time.Second, 5*time.Second
+	if f.Stall { // few of those fit into a run, and each holds up the store
+		patience, recent = 4*time.Second, time.Minute
+	}
 	for _, other := range s.kinds {
-		likely := time.Since(other.last) < recent && time.Since(f.since) < patience
-		if f.Prefix == "" && likely && f.Mode.Applies(other.writes, other.conditional) && other.rank(f) < s.kinds[r.name].rank(f) {
+		if f.Prefix != "" || time.Since(other.last) >= recent || !f.Applies(other.writes, other.conditional) || other.rank(f) >= s.kinds[r.name].rank(f) {
+			continue
+		}
+		if time.Since(f.since) < patience {
 			return false
 		}
+		other.missed++
 	}
 	return true
 }
@@ -156,9 +188,9 @@ func (s *Server) isLastUndisturbed(r *request) bool {
 func (k *kind) rank(f *rule) int {
 	const writesPerRead = 4
 	if k.writes {
-		return k.failures[f.String()]
+		return k.missed + k.failures[f.String()]
 	}
-	return 1 + writesPerRead*k.failures[f.String()]
+	return k.missed + 1 + writesPerRead*k.failures[f.String()]
 }
 
 var errorCodes = map[int]gofakes3.ErrorCode{
@@ -169,6 +201,7 @@ var errorCodes = map[int]gofakes3.ErrorCode{
 func (s *Server) fail(f *rule, r *request) response {
 	var got response
 	f.began, f.latest = cmp.Or(f.began, time.Now()), time.Now()
+	f.final = r.isFinalAttempt()
 	if f.outcome.Failed++; f.Mode == control.After || f.Mode == control.Lost {
 		got = s.applyFor(f, r)
 	}
@@ -187,7 +220,7 @@ func (s *Server) fail(f *rule, r *request) response {
 // for long may never do so.
 func (f *rule) ranItsCourse() bool {
 	const firstBackoff, long = 2 * time.Second, 14 * time.Second
-	gaveUp := time.Since(f.latest) > firstBackoff+2*f.latest.Sub(f.began)
+	gaveUp := time.Since(f.latest) > firstBackoff+2*f.latest.Sub(f.began) || f.final && time.Since(f.latest) > time.Second
 	return f.outcome.Failed >= f.Times || f.outcome.Failed > 0 && (gaveUp || time.Since(f.began) >= long)
 }
 

@@ -97,7 +97,7 @@ func TestTheReportHasWhatEachRequestLacks(t *testing.T) {
 	f.arm(control.Failure{Mode: control.Lost, Times: 1}, "", f.Inject)
 	expect(t, []string{f.send("GET", "k1", ""), f.send("PUT", "k1?tagging", "x"), f.send("GET", "k1", "")}, "[broken 501 old]")
 	must(f.End(t.Context(), 1))
-	expect(t, must(f.Report(t.Context())), `{map[GET /data/#:map[a lost response:true an error at every attempt:false]] [the parameter tagging in "PUT /data/#"]}`)
+	expect(t, must(f.Report(t.Context())), `{map[GET /data/#:map[a lost response:[1] an error at every attempt:[]]] [the parameter tagging in "PUT /data/#"]}`)
 }
 
 func TestARequestPassesIfItsFaultIsNotInjected(t *testing.T) {
@@ -116,7 +116,7 @@ func TestAPersistentFailureCountsOnlyIfItOutlastsTheRetries(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		f := rule{Rule: control.Rule{Failure: control.Failure{Mode: control.Before, Status: 503, Times: control.Persistent}}}
 		for range 3 {
-			new(Server).fail(&f, nil)
+			new(Server).fail(&f, &request{Request: new(http.Request)})
 			time.Sleep(time.Second)
 		}
 		expect(t, f.ranItsCourse(), false)
@@ -141,5 +141,30 @@ func TestOneNodeGoesOnWhileTheOthersWaitToRetry(t *testing.T) {
 			}
 			expect(t, caught, want)
 		}
+	})
+}
+
+func TestNoLaterWriteRepairsAFailureBeforeTheCrash(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		s := New([]string{"data"}, "")
+		life, kill := context.WithCancel(t.Context())
+		send := func(method, key string) int {
+			r := httptest.NewRequestWithContext(life, method, "/data/"+key, strings.NewReader(""))
+			r.Header.Set("Content-Length", "0")
+			r.Header.Set("Amz-Sdk-Request", "attempt=1; max=1")
+			return s.serve(must(readRequest(r))).status
+		}
+		go func() {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			r := control.Rule{Failure: control.BeforeCrashes[0], Callers: []netip.Addr{netip.MustParseAddr("192.0.2.1")}}
+			r.Status = 503
+			for _, step := range []func(context.Context, control.Rule) control.Outcome{s.catch, s.inject, s.settle, s.end} {
+				step(t.Context(), r)
+			}
+			kill()
+		}()
+		time.Sleep(time.Second)
+		expect(t, []int{send("PUT", "snap-1"), send("PUT", "manifest"), send("PUT", "snap-2"), send("GET", "snap-2")}, "[503 200 0 404]")
 	})
 }

@@ -118,3 +118,9 @@ func (r *request) unsupported(stored int) string {
 	}
 	return ""
 }
+
+// isFinalAttempt reports whether one of AWS's SDKs says that it will not retry the request.
+func (r *request) isFinalAttempt() bool {
+	fields, _ := url.ParseQuery(strings.ReplaceAll(r.Header.Get("Amz-Sdk-Request"), "; ", "&")) // "attempt=3; max=3"
+	return fields.Has("max") && fields.Get("attempt") == fields.Get("max")
+}

@@ -148,6 +148,9 @@ func standardValue(f protoreflect.FieldDescriptor, v any) (_ any, err error) {
 		return text, nil
 	case json.Valid([]byte(text)):
 		return json.RawMessage(text), nil
+	case kind == protoreflect.EnumKind && !strings.Contains(text, "$") && f.Enum().Values().ByName(protoreflect.Name(text)) == nil:
+		names := lists.Map(Items(f.Enum().Values()), func(v protoreflect.EnumValueDescriptor) string { return string(v.Name()) })
+		return nil, fmt.Errorf("invalid %s %q%s", f.TextName(), text, yamlconf.Hint(text, names))
 	}
 	return v, nil
 }

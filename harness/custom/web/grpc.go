@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -42,7 +43,27 @@ func (c *client) call(ctx context.Context, r *request, values map[string]string)
 	if status, ok := errors.AsType[*unary.Status](err); ok {
 		return response{status: cmp.Or(httpStatuses[status.Code], http.StatusInternalServerError), body: []byte(status.Message), grpc: status.Code.String()}, nil
 	}
-	return response{status: http.StatusOK, body: protofile.ToJSON(out), grpc: code.Code_OK.String()}, err
+	return response{status: http.StatusOK, body: protofile.ToJSON(out), grpc: code.Code_OK.String(), refusal: r.refusalIn(out)}, err
+}
+
+// usualRefusal matches the names that errors usually have in a oneof.
+var usualRefusal = regexp.MustCompile(`(?i)^(?:err|fail|redirect|reject|retry|busy|unavailable|timeout|(?:not|no|wrong)_?leader)`)
+
+// refusalIn returns the name of the field in a response's oneof that is an error, or "". Such a
+// field may be an empty message. For a read, any alternative to the value is one.
+func (r *request) refusalIn(m protoreflect.Message) string {
+	holdsValue := func(f protoreflect.FieldDescriptor) bool { return strings.HasPrefix(r.Value+".", "."+f.TextName()+".") }
+	for _, oneof := range protofile.Items(m.Descriptor().Oneofs()) {
+		set := m.WhichOneof(oneof)
+		if set == nil || oneof.Fields().Len() < 2 || holdsValue(set) || r.function == view {
+			continue
+		}
+		name := set.TextName()
+		if slices.Contains(r.Error, "."+name) || usualRefusal.MatchString(name) || r.tells() && slices.ContainsFunc(protofile.Items(oneof.Fields()), holdsValue) {
+			return name
+		}
+	}
+	return ""
 }
 
 // method returns that of a call, from the file's .proto files or else from the server.

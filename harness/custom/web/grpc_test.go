@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"rift/harness"
+	"rift/internal/protofile"
 	"rift/internal/systemfile"
 )
 
@@ -185,6 +186,31 @@ func TestALeaderMayBeAnID(t *testing.T) {
 		v, err := d.View(t.Context(), harness.Node{Name: "n1", IP: netip.MustParseAddr("127.0.0.1")})
 		if got := fmt.Sprintln(v.State, v.Leader, err); !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", fields, got, want)
+		}
+	}
+}
+
+func TestAnEmptyFieldOfAOneofCanBeAnError(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "kv.proto")
+	const text = `syntax = "proto3"; service KV { rpc Do(E) returns (R); } message E {}
+message R { oneof result { E entry = 1; E not_found = 2; E not_leader = 3; E moved = 4; } }`
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	description, err := systemfile.CompileProto(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	methods, _ := protofile.Open(description)
+	read, _ := newRequest("read", systemfile.Request{Value: ".entry.value"}, nil)
+	write, _ := newRequest("write", systemfile.Request{Error: []string{".moved"}}, nil)
+	for field, refused := range map[string]bool{"entry": false, "not_found": false, "not_leader": true, "moved": true} {
+		m, _ := protofile.FromJSON(methods[0].Output(), fmt.Appendf(nil, "{%q: {}}", field))
+		for _, r := range []*request{read, write} {
+			a := response{status: http.StatusOK, body: protofile.ToJSON(m), refusal: r.refusalIn(m.ProtoReflect())}
+			if err := r.classify(&a, nil); (err != nil) != refused {
+				t.Errorf("%s with %s: got %v", r.function, field, err)
+			}
 		}
 	}
 }

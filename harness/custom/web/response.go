@@ -19,10 +19,11 @@ import (
 
 // response is what a node returned.
 type response struct {
-	status int
-	header http.Header
-	body   []byte
-	grpc   string // the name of its gRPC code, if it has one
+	status  int
+	header  http.Header
+	body    []byte
+	grpc    string // the name of its gRPC code, if it has one
+	refusal string // the name of the field in a oneof that reports an error
 	// negative is set if the key is missing or the comparison failed.
 	negative bool
 }
@@ -48,6 +49,9 @@ func (r *request) classify(a *response, values map[string]string) error {
 		return r.classifyOwn(a, values)
 	}
 	inBody, stated := r.errorsIn(a.body, values)
+	if a.refusal != "" {
+		inBody, stated = append(inBody, a.refusal), true
+	}
 	if r.ok(*a) && len(inBody) == 0 {
 		return nil
 	}
@@ -97,6 +101,8 @@ func (r *request) errorHint() string {
 		return certain + "; if it means that the key does not exist, in `missing:` of " + r.field()
 	case r.compares():
 		return certain + "; if it means that the comparison failed, in `mismatch:` of " + r.field()
+	case r.IsCall() && r.Error != nil:
+		return certain + "; if it is no error, replace `error:` with `value:` and `success:`"
 	}
 	return certain
 }

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"time"
 )
 
 // Word is the first argument with which rift is the service.
@@ -43,7 +44,13 @@ type Failure struct {
 	Mode   Mode
 	Status int // of the error response, if the mode has one
 	Times  int // how many attempts fail
+	// Stall makes further writes of its kind wait until [StallTime] after the fault. They might
+	// repair what the failure has broken, before a crash can show it.
+	Stall bool
 }
+
+// StallTime is how soon a crash must follow a failure with Stall.
+const StallTime = time.Second
 
 // String describes the failure as a noun.
 func (f Failure) String() string {
@@ -53,15 +60,21 @@ func (f Failure) String() string {
 	if f.Times >= Persistent {
 		text += " at every attempt"
 	}
+	if f.Stall {
+		text += " before a crash"
+	}
 	return text
 }
 
 // Required lists the failures that each kind of request must have had, as far as they apply to it.
 var Required = []Failure{{Mode: Before, Times: Persistent}, {Mode: Lost, Times: 1}, {Mode: After, Times: 1}, {Mode: Late, Times: 1}, {Mode: Conflict, Times: 1}}
 
+// BeforeCrashes lists those that each kind of write must also have had, if nodes may be killed.
+var BeforeCrashes = []Failure{{Mode: Before, Times: Persistent, Stall: true}, {Mode: Late, Times: 1, Stall: true}, {Mode: After, Times: Persistent, Stall: true}}
+
 // Applies reports whether a request can fail in this way.
-func (m Mode) Applies(writes, conditional bool) bool {
-	return slices.Contains([]Mode{Before, Lost}, m) || writes && (m != Conflict || conditional)
+func (f Failure) Applies(writes, conditional bool) bool {
+	return slices.Contains([]Mode{Before, Lost}, f.Mode) && !f.Stall || writes && (f.Mode != Conflict || conditional)
 }
 
 // A Rule describes one fault.
@@ -88,9 +101,9 @@ type Outcome struct {
 
 // A Report describes the requests that the service has received.
 type Report struct {
-	// Tried has the kinds of request that came while a fault was waiting. For each, it says which
-	// of the [Required] failures it has had.
-	Tried map[string]map[string]bool
+	// Tried has the kinds of request that came while a fault was waiting. For each, it has the IDs of
+	// the rules that have given it each failure in [Required] and [BeforeCrashes].
+	Tried map[string]map[string][]int
 	// Unsupported describes the first few requests that the service does not implement.
 	Unsupported []string
 }
@@ -99,6 +112,7 @@ type Report struct {
 const (
 	CatchPath  = "/catch"
 	InjectPath = "/inject"
+	SettlePath = "/settle"
 	EndPath    = "/end"
 	ReportPath = "/report"
 )
@@ -115,6 +129,11 @@ func (c Client) Catch(ctx context.Context, r Rule) (Outcome, error) {
 // Inject makes the request that a rule holds fail, and returns when it has.
 func (c Client) Inject(ctx context.Context, id int) (Outcome, error) {
 	return call[Outcome](ctx, c, InjectPath, Rule{ID: id})
+}
+
+// Settle returns when a rule has failed all the attempts that it can.
+func (c Client) Settle(ctx context.Context, id int) (Outcome, error) {
+	return call[Outcome](ctx, c, SettlePath, Rule{ID: id})
 }
 
 // End removes a rule, and applies its late write. It may be called again.

@@ -132,7 +132,7 @@ func (s *Subject) aimAt(t target) pick.Aim {
 	switch test := t.item.Test; {
 	case class == faultclass.None:
 	case class == faultclass.Objects:
-		a.Objects = true
+		a.Objects, a.Crashes = true, test == guarantee.RequestCrash
 	case class == faultclass.Mixed:
 		a.Kinds = s.mixFor(t.cell, wanted(guarantee.Together))
 	case test == guarantee.Failover:

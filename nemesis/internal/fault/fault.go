@@ -84,6 +84,12 @@ type Slow interface {
 	HealTime() time.Duration // the time limit for Heal
 }
 
+// Prolonger is a fault that may have to last longer than planned. Prolong returns when the fault
+// can be healed, or the context ends.
+type Prolonger interface {
+	Prolong(context.Context, Cluster)
+}
+
 // Reporter is a fault that takes further steps in the background between Inject and Heal. Report is
 // called once, before Inject.
 type Reporter interface {

@@ -89,6 +89,13 @@ func (f *Fault) Inject(ctx context.Context, c fault.Cluster, _ *rand.Rand) (e hi
 	return e, nil
 }
 
+// Prolong implements [fault.Prolonger].
+func (f *Fault) Prolong(ctx context.Context, c fault.Cluster) {
+	if service, _ := Service(c); f.open && f.failure.Stall {
+		_, _ = service.Settle(ctx, f.planned.ID) // Heal reports a service that does not respond
+	}
+}
+
 // Heal lets further attempts succeed, and restarts a node that has exited over the error.
 func (f *Fault) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, error) {
 	err := f.Release(ctx, c)

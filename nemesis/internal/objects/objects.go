@@ -19,13 +19,17 @@ import (
 )
 
 // The arguments of the fault.
-const argMode, argStatus, argTimes = "mode", "status", "times"
+const argMode, argStatus, argTimes, argOthers = "mode", "status", "times", "others"
+
+// The values of argOthers.
+const othersPass, othersWait = "pass", "wait"
 
 // Error makes a request to the S3 service fail.
 var Error = fault.Kind{
 	Name: "s3-error",
 	Doc: "Fails a node's request to the S3 service for some attempts (times): with an error before or after it is applied, a lost response, " +
-		"a conflict, or a write that lands at the heal (mode=before, after, lost, conflict or late).",
+		"a conflict, or a write that lands at the heal (mode=before, after, lost, conflict or late). " +
+		"With others=wait, it lasts until the node gives up, and further writes of that kind wait until a second after the heal.",
 	Targets:   []string{fault.One},
 	Class:     faultclass.Objects,
 	Simulated: true,
@@ -64,6 +68,9 @@ func Arguments(f control.Failure) map[string]string {
 	if f.Times > 1 {
 		args[argTimes] = strconv.Itoa(f.Times)
 	}
+	if f.Stall {
+		args[argOthers] = othersWait
+	}
 	return args
 }
 
@@ -71,7 +78,7 @@ func Arguments(f control.Failure) map[string]string {
 var statuses = map[control.Mode][]string{control.Before: {"503", "500"}, control.After: {"500", "503"}, control.Conflict: {"409"}}
 
 func parse(p history.PlannedFault) (f control.Failure, err error) {
-	if err := fault.Check(p, []string{fault.One, fault.Leader}, []string{argMode, argStatus, argTimes}); err != nil {
+	if err := fault.Check(p, []string{fault.One, fault.Leader}, []string{argMode, argStatus, argTimes, argOthers}); err != nil {
 		return f, err
 	}
 	status := p.Args[argStatus]
@@ -88,6 +95,10 @@ func parse(p history.PlannedFault) (f control.Failure, err error) {
 	f.Status, _ = strconv.Atoi(cmp.Or(status, cmp.Or(statuses[f.Mode]...))) // 0 if there is none
 	if f.Times, err = strconv.Atoi(cmp.Or(p.Args[argTimes], "1")); err != nil || f.Times < 1 {
 		return f, fmt.Errorf("invalid %s argument %s %q: must be a number of attempts, from 1", p.Kind, argTimes, p.Args[argTimes])
+	}
+	others := cmp.Or(p.Args[argOthers], othersPass)
+	if f.Stall = others == othersWait; !f.Stall && others != othersPass {
+		return f, fault.UnknownError{Field: p.Kind + " argument " + argOthers, Given: others, Allowed: []string{othersPass, othersWait}}
 	}
 	return f, nil
 }

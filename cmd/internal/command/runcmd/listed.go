@@ -76,7 +76,7 @@ func sections() []section {
 	sweep := entry{name: nemesis.MessageSweep, doc: "Loses and delays each kind of request between nodes and its response, and kills or pauses the caller at either."}
 	sweep.add("targets", nemesis.One, nemesis.WithoutKills)
 	s3 := entry{name: nemesis.ObjectSweep, doc: "Fails each kind of request to the S3 service in each way, once or until the caller gives up, and kills nodes in between."}
-	s3.add("targets", nemesis.One, nemesis.WithoutKills)
+	s3.add("targets", nemesis.One, nemesis.WithoutKills, nemesis.BeforeCrashes)
 	all[1].entries = append(all[1].entries, points, lag, burst, scenario, sweep, s3)
 	for _, make := range system.All {
 		s := make("")

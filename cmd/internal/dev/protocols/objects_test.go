@@ -2,12 +2,17 @@ package protocols
 
 import (
 	"encoding/json"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"rift/checker"
 	"rift/harness"
+	"rift/harness/history"
 	"rift/harness/need"
+	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
+	"rift/internal/history/replication"
 	"rift/internal/objectstore/control"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/guarantee"
@@ -42,6 +47,20 @@ func TestACorrectStatelessStoreNeedsNoDiskOrFailover(t *testing.T) {
 	power, s3 := guarantee.Find(s.Guarantees, guarantee.Durability, faultclass.Power), guarantee.Find(s.Guarantees, guarantee.Durability, faultclass.Objects)
 	if !power.RuledOut || s3.Injected < 20 || s3.Checklist.Done < len(control.Required) || s3.Result == guarantee.Held {
 		t.Errorf("the cell for power failures is %+v, and that for S3 errors %+v", power, s3)
+	}
+}
+
+func TestACrashFollowsEachFailedWrite(t *testing.T) {
+	p := newProject(t, objectsSource, objectsFile)
+	p.rift(0, "sim kv.yaml --nemesis s3-sweep:crashes -w durability --time 30s --rate 20 --op-timeout 16s --seed 1")
+	run, err := history.Load(filepath.Join(p.dir, "store/latest"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	tallies := guarantee.Observe(run, checker.Report{Verdict: checker.Valid}, replication.Outcome{}).Tallies
+	done := lists.First(tallies, func(t guarantee.Tally) bool { return t.Faults == faultclass.Objects }).Done
+	if lists.Count(done, func(i guarantee.Item) bool { return i.Test == guarantee.RequestCrash }) != len(control.BeforeCrashes) {
+		t.Errorf("the run has done only %v", done)
 	}
 }
 

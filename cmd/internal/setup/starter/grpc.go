@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -27,6 +28,8 @@ var (
 	keyNames   = strings.Fields("key name k path id")
 	valueNames = strings.Fields("value val v content data payload")
 	idNames    = strings.Fields("request_id client_id idempotency_key seq serial sequence sequence_number seq_num")
+	// otherSuccess matches the values of an enum that mean success, but count as errors in `error:`.
+	otherSuccess = regexp.MustCompile(`^(?:(?:STATUS|CODE|RESULT|OUTCOME)_)?(?:APPLIED|COMMITTED|STORED|DONE)$`)
 )
 
 // draftCalls returns the lines of a system file for the first .proto file below a directory that
@@ -88,10 +91,16 @@ func draftCall(function string, m protoreflect.MethodDescriptor) string {
 		rest = ", value: " + scalar(value)
 	}
 	for _, f := range protofile.Items(m.Output().Fields()) {
-		if f.Enum() != nil && (f.Enum().Values().ByName("OK") != nil || f.Name() == "status" || f.Name() == "code") {
-			rest += ", error: ." + f.TextName()
-			break
+		if f.Enum() == nil || f.Enum().Values().ByName("OK") == nil && f.Name() != "status" && f.Name() != "code" {
+			continue
 		}
+		values := lists.Map(protofile.Items(f.Enum().Values()), func(v protoreflect.EnumValueDescriptor) string { return string(v.Name()) })
+		if success := lists.First(values, otherSuccess.MatchString); success != "" && function == "write" {
+			rest += fmt.Sprintf(", value: .%s, success: %s", f.TextName(), success)
+		} else {
+			rest += ", error: ." + f.TextName()
+		}
+		break
 	}
 	return fmt.Sprintf("call: %s, body: {%s}%s", protofile.ShortName(m), body, rest)
 }

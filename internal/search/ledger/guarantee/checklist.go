@@ -14,25 +14,26 @@ type Test string
 
 // The tests. The comments say what [Item.Of] names.
 const (
-	NoFault     Test = "no-fault"   // a run without any fault
-	Operations  Test = "operations" // enough of them have succeeded
-	Feature     Test = "feature"    // a [history.Feature]
-	Fault       Test = "fault"      // a kind of fault
-	Crash       Test = "crash"
-	Partition   Test = "partition"
-	CrashDuring Test = "crash-during" // a kind of disk error
-	Repair      Test = "repair"       // a kind of disk error, after which no fault restarts the nodes
-	PowerAfter  Test = "power-after"  // a power failure after a disk error
-	Failover    Test = "failover"     // the [history.Effect] of the fault that causes it
-	Absence     Test = "absence"      // a partition for [replication.Patience]
-	Request     Test = "request"      // a failure of a kind of request to the S3 service
-	Snapshot    Test = "snapshot"
-	Together    Test = "together"          // a class, in a run with others
-	Hit         Test = "hit"               // see [Scope]
-	Milder      Test = "milder"            // a class with which the guarantee must have held
-	OtherParts  Test = "other-parts"       // of the soak, which have other crash states
-	FindPoints  Test = "find-crash-points" // a way to run the store
-	Point       Test = "crash-point"       // or a request between the services of an application
+	NoFault      Test = "no-fault"   // a run without any fault
+	Operations   Test = "operations" // enough of them have succeeded
+	Feature      Test = "feature"    // a [history.Feature]
+	Fault        Test = "fault"      // a kind of fault
+	Crash        Test = "crash"
+	Partition    Test = "partition"
+	CrashDuring  Test = "crash-during"  // a kind of disk error
+	Repair       Test = "repair"        // a kind of disk error, after which no fault restarts the nodes
+	PowerAfter   Test = "power-after"   // a power failure after a disk error
+	Failover     Test = "failover"      // the [history.Effect] of the fault that causes it
+	Absence      Test = "absence"       // a partition for [replication.Patience]
+	Request      Test = "request"       // a failure of a kind of request to the S3 service
+	RequestCrash Test = "request-crash" // the same, just before a crash
+	Snapshot     Test = "snapshot"
+	Together     Test = "together"          // a class, in a run with others
+	Hit          Test = "hit"               // see [Scope]
+	Milder       Test = "milder"            // a class with which the guarantee must have held
+	OtherParts   Test = "other-parts"       // of the soak, which have other crash states
+	FindPoints   Test = "find-crash-points" // a way to run the store
+	Point        Test = "crash-point"       // or a request between the services of an application
 )
 
 // An Item is a test that could refute a cell. It is done once a run with a verdict has passed it.
@@ -134,6 +135,9 @@ func (t Table) checklist(c Cell, milder []Cell) (l Checklist) {
 			done, due = union(done, tally.Done), union(due, tally.Due)
 		}
 	}
+	if !t.Scope.survivesKills() || !showsInRecovery(c.Guarantee) {
+		due = lists.Filter(due, func(i Item) bool { return i.Test != RequestCrash })
+	}
 	for _, i := range slices.Concat(t.events(c), t.features(c), due) {
 		l.add(i, slices.Contains(done, i))
 	}
@@ -210,7 +214,7 @@ func (t Table) events(c Cell) (all []Item) {
 			all = append(all, Item{Test: PowerAfter}) // nothing else shows a failed sync that was ignored
 		}
 	case faultclass.Objects:
-		if s.Taking(faultclass.Crashes, history.EffectKill) != "" && !s.Unpromised.Has(faultclass.Crashes) { // a node's memory may hide a lost write
+		if s.survivesKills() { // a node's memory may hide a lost write
 			all = append(all, Item{Test: Crash})
 		}
 	case faultclass.Mixed:
@@ -224,6 +228,11 @@ func (t Table) events(c Cell) (all []Item) {
 		all = append(all, Item{Test: Snapshot})
 	}
 	return all
+}
+
+// survivesKills reports whether the soak may kill nodes, and the store promises to survive that.
+func (s Scope) survivesKills() bool {
+	return s.Taking(faultclass.Crashes, history.EffectKill) != "" && !s.Unpromised.Has(faultclass.Crashes)
 }
 
 // features returns an item for each feature with which a cell can be tested. Any feature may crash

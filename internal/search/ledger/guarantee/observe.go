@@ -3,7 +3,6 @@ package guarantee
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -47,25 +46,13 @@ func Observe(run *history.Run, report verdict.Report, cluster replication.Outcom
 			t.Failovers = lists.Count(own, func(f history.Evidence) bool { return slices.Contains(cluster.Replaced, f.Fault) })
 		}
 		if c == faultclass.Objects {
-			t.addRequests(run.Storage)
+			t.addRequests(run, proven)
 		}
 		if t.Done = append(t.Done, featuresOf(run.Test, c, t.Done)...); t.Operations+t.Injected > 0 {
 			e.Tallies = append(e.Tallies, t)
 		}
 	}
 	return e
-}
-
-// addRequests adds an item for each way in which each kind of request to the S3 service can fail.
-func (t *Tally) addRequests(s history.Storage) {
-	for _, name := range slices.Sorted(maps.Keys(s.Requests)) {
-		for _, failure := range slices.Sorted(maps.Keys(s.Requests[name])) {
-			item := Item{Test: Request, Of: fmt.Sprintf("%q with %s", name, failure)}
-			if t.Due = append(t.Due, item); s.Requests[name][failure] {
-				t.Done = append(t.Done, item)
-			}
-		}
-	}
 }
 
 // faultsIn returns those of a run's faults that test a class.

@@ -28,6 +28,8 @@ type Scope struct {
 	Stateless  bool `json:"stateless,omitempty"`
 	// SkipsStates means that the flags or the engine keep the soak from trying each crash state.
 	SkipsStates bool `json:"skips_states,omitempty"`
+	// FixedFaults means that --nemesis decides the faults of all runs, so none is for a checklist.
+	FixedFaults bool `json:"fixed_faults,omitempty"`
 	// NamedKinds and NamedWorkloads mean that the user has chosen them.
 	NamedKinds     bool `json:"named_kinds,omitempty"`
 	NamedWorkloads bool `json:"named_workloads,omitempty"`

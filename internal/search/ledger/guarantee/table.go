@@ -259,6 +259,8 @@ func (t Table) shortfall(c Cell) obstacle {
 		return obstacle{"The checklist needs each crash point.", "Run a soak without --run-time, on real nodes or with the native engine."}
 	case (lacks(FindPoints) || lacks(Point)) && !t.Enumeration.LacksRequired():
 		return obstacle{"Some crash states failed, had no verdict, or were left out.", "See the summary's crash states."}
+	case t.Scope.FixedFaults && (lacks(NoFault) || lacks(Milder) || lacks(RequestCrash)):
+		return obstacle{"The checklist needs runs with other faults.", "List only kinds of fault in --nemesis, or leave it out."}
 	case c.Runs == 0, c.Checklist.Done < c.Checklist.Total:
 		return obstacle{"The checklist is not done.", runLonger}
 	}

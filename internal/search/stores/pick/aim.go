@@ -23,8 +23,9 @@ type Aim struct {
 	OnAll    []string // those that must hit all nodes
 	// Lags means that an absent node must miss many writes, rather than stay away for long.
 	Lags bool
-	// Objects means that requests to the S3 service fail, in place of the Kinds.
-	Objects bool
+	// Objects means that requests to the S3 service fail, in place of the Kinds. With Crashes, a
+	// crash follows each.
+	Objects, Crashes bool
 	// Attempts counts the earlier runs for the same item. Each makes the next one longer.
 	Attempts int
 }
@@ -43,6 +44,9 @@ func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
 	}
 	t := turn{workload: a.Workload}
 	switch {
+	case a.Objects && a.Crashes:
+		*st = *objectCrashes
+		st.lengths = weights[time.Duration]{{1, factor * st.lengths[0].value}}
 	case a.Objects:
 		*st, t.name = *objectErrors, firstWithKills
 	case a.Lags:

@@ -55,7 +55,7 @@ func (s Series) Items() ([]Item, error) {
 	}
 	random := []Item{{Name: "random faults", Weight: randomWeight}}
 	if t := s.tables(system); t.opening != nil {
-		return slices.Concat(l.scenarios(objectErrors), l.scenarios(t.opening...), random), nil
+		return slices.Concat(l.scenarios(objectErrors, objectCrashes), l.scenarios(t.opening...), random), nil
 	}
 	store := s.storeOf(largest)
 	probes, hits := l.provoked(store)
@@ -77,7 +77,7 @@ func (s Series) Items() ([]Item, error) {
 	cheap := len(rest) - lists.Count(rest, func(it Item) bool { return it.style == eachFault || it.style == elections || it.style == clocks })
 	novel, others := l.workloads()
 	later := interleave(hits, interleave(novel, l.settings()), slices.Concat(random, l.scenarios(idle)))
-	return slices.Concat(l.scenarios(objectErrors), first, l.moreObjectErrors(), l.features(), rest[:cheap], probes, later, rest[cheap:], others), nil
+	return slices.Concat(l.scenarios(objectErrors), first, l.scenarios(objectCrashes), l.moreObjectErrors(), l.features(), rest[:cheap], probes, later, rest[cheap:], others), nil
 }
 
 func (it Item) openingTime() time.Duration {

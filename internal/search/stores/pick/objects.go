@@ -15,8 +15,22 @@ var objectErrors = staged(30*time.Second, style{
 	workloads: [][]use{{currentRegisters, lastingSets, lastingRegisters, appends, logs, queues}},
 })
 
-// moreObjectErrors returns a second item of that style. A node that handles one request at a time
-// gets through few failures in a run.
+// objectCrashes makes the nodes recover from what each failed write has left in the S3 service.
+// Most of its time passes in the backoff of their SDK.
+var objectCrashes = staged(2*time.Minute, style{
+	name: "S3 errors before crashes", faults: choice.objectCrashes, loads: crashLoad, patient: true,
+	workloads: [][]use{{lastingSets, lastingRegisters, appends, logs, queues}},
+})
+
+func (c choice) objectCrashes() []string {
+	if !slices.ContainsFunc(c.candidates, needsObjects) || !slices.Contains(c.promised(), "kill") {
+		return nil
+	}
+	return []string{nemesis.ObjectSweep + ":" + nemesis.BeforeCrashes}
+}
+
+// moreObjectErrors returns a second item of objectErrors. A node that handles one request at a
+// time gets through few failures in a run.
 func (l lister) moreObjectErrors() []Item {
 	items := l.scenarios(objectErrors)
 	for i := range items {
@@ -29,7 +43,7 @@ func (l lister) moreObjectErrors() []Item {
 // has given up.
 const sdkTime = 16 * time.Second
 
-// firstWithKills is the first turn of that style with kills. A store may fail over those alone.
+// firstWithKills is the first turn of objectErrors with kills. A store may fail over those alone.
 const firstWithKills = 2
 
 // objectErrors leaves the kills out of every third run.
