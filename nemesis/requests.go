@@ -123,6 +123,21 @@ type requests struct {
 
 	mu    sync.Mutex
 	tried map[string]map[string]int // by name, and then as in history.RequestCount
+	early map[string]int            // how many of each were sent before the first plan began
+}
+
+// begin must be called when a plan begins.
+func (q *requests) begin() {
+	all := q.taps.Requests()
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.early != nil {
+		return
+	}
+	q.early = make(map[string]int)
+	for _, r := range all {
+		q.early[r.Name] = r.Count
+	}
 }
 
 // Watch begins to learn the requests between nodes, if a plan waits for any. It may be called
@@ -155,6 +170,7 @@ func (q *requests) list() []history.RequestCount {
 	defer q.mu.Unlock()
 	for i := range all {
 		all[i].Tried = maps.Clone(q.tried[all[i].Name])
+		all[i].OnlyAtStart = all[i].Count == q.early[all[i].Name]
 	}
 	return all
 }

@@ -97,6 +97,7 @@ func (r *Runner) Run(ctx context.Context, plan []history.PlannedFault) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	start := r.Record.Now()
+	r.requests.begin()
 	names, lanes := splitLanes(plan)
 	first := r.newLanes(len(names))
 	if WaitsForRareCode(plan) {

@@ -128,6 +128,8 @@ type RequestCount struct {
 	// how many faults took effect at it, by event and kind: "response close-connections"
 	Tried   map[string]int `json:"tried,omitempty"`
 	Callers []string       `json:"callers,omitempty"` // the nodes that have sent it
+	// OnlyAtStart means that all of them were sent before the main phase.
+	OnlyAtStart bool `json:"only_at_start,omitempty"`
 }
 
 // RequestTry returns the key in [RequestCount.Tried] for an event and a kind of fault.

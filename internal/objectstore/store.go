@@ -189,6 +189,10 @@ func (s *store) DeleteObject(bucket, key string) (none gofakes3.ObjectDeleteResu
 }
 
 func (s *store) DeleteMulti(bucket string, keys ...string) (result gofakes3.MultiDeleteResult, _ error) {
+	const maxDeletions = 1000
+	if len(keys) > maxDeletions {
+		return result, gofakes3.ErrMalformedXML
+	}
 	for _, key := range keys {
 		s.remove(bucket, key)
 		result.Deleted = append(result.Deleted, gofakes3.ObjectID{Key: key})

@@ -34,6 +34,8 @@ s3.download_fileobj("data", "z", copy)
 assert copy.getvalue() == large
 
 assert code_of(s3.delete_bucket) == "BucketNotEmpty"
+many = [{"Key": str(n)} for n in range(1001)]
+assert code_of(s3.delete_objects, Delete={"Objects": many}) == "MalformedXML"
 s3.delete_objects(Bucket="data", Delete={"Objects": [{"Key": key} for key in keys]})
 assert code_of(s3.delete_bucket) == "ok"
 assert code_of(s3.get_object, Key="z") == "NoSuchBucket"

@@ -160,6 +160,7 @@ operations:
 	record, all := new(fake).branch(t, setups, func(run *history.Run) {
 		run.Requests = []history.RequestCount{
 			{Name: "GET /keys/rift-ready", Callers: []string{"n2"}},
+			{Name: "HEAD /data", OnlyAtStart: true, Callers: []string{"n2"}},
 			{Name: "REPLICATE", Callers: []string{"n1"}},
 			{Name: "SELECT ?", Reads: true, Callers: []string{"n2"}},
 			{Name: "UPDATE t", Callers: []string{"n2"}},

@@ -139,7 +139,7 @@ func (s Setup) discoverRequests(record *crashstate.Setup, run *history.Run) {
 		return n
 	}
 	for _, r := range slices.SortedStableFunc(slices.Values(run.Requests), func(a, b history.RequestCount) int { return cmp.Compare(rank(a), rank(b)) }) {
-		if strings.Contains(r.Name, custom.ReadyKey) { // no operation causes it
+		if r.OnlyAtStart || strings.Contains(r.Name, custom.ReadyKey) { // no operation causes it
 			continue
 		}
 		for _, when := range []string{history.OnRequest, history.OnResponse} {
