@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -49,6 +50,26 @@ func TestWorkflowsAndUnitsNameWhatIsThere(t *testing.T) {
 	}
 	if n := checkCommands(t, "the unit", string(unit)); n != 1 {
 		t.Errorf("the unit has %d commands of rift", n)
+	}
+}
+
+func TestEachLongTargetRunsWeekly(t *testing.T) {
+	var weekly struct {
+		Jobs map[string]struct {
+			Strategy struct{ Matrix struct{ Target []string } }
+		}
+	}
+	if err := yaml.Unmarshal([]byte(read(t, "../../.github/workflows/weekly.yml")), &weekly); err != nil {
+		t.Fatal(err)
+	}
+	_, table, found := strings.Cut(read(t, "../../CONTRIBUTING.md"), "| Subject | Target |")
+	if table, _, _ = strings.Cut(table, "\n\n"); !found {
+		t.Fatal("CONTRIBUTING.md has no table of long targets")
+	}
+	for _, target := range regexp.MustCompile(`make ([\w-]+)`).FindAllStringSubmatch(table, -1) {
+		if !slices.Contains(weekly.Jobs["long"].Strategy.Matrix.Target, target[1]) {
+			t.Errorf("the weekly workflow lacks %s", target[0])
+		}
 	}
 }
 
