@@ -219,8 +219,8 @@ func (s *Server) fail(f *rule, r *request) response {
 // given up if it has been silent for longer than any backoff would explain. One that keeps trying
 // for long may never do so.
 func (f *rule) ranItsCourse() bool {
-	const firstBackoff, long = 2 * time.Second, 14 * time.Second
-	gaveUp := time.Since(f.latest) > firstBackoff+2*f.latest.Sub(f.began) || f.final && time.Since(f.latest) > time.Second
+	const backoff, long = 2500 * time.Millisecond, 14 * time.Second
+	gaveUp := time.Since(f.latest) > time.Duration(f.outcome.Failed)*backoff+f.latest.Sub(f.began) || f.final && time.Since(f.latest) > time.Second
 	return f.outcome.Failed >= f.Times || f.outcome.Failed > 0 && (gaveUp || time.Since(f.began) >= long)
 }
 

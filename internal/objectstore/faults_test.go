@@ -121,6 +121,8 @@ func TestAPersistentFailureCountsOnlyIfItOutlastsTheRetries(t *testing.T) {
 		}
 		expect(t, f.ranItsCourse(), false)
 		time.Sleep(6 * time.Second)
+		expect(t, f.ranItsCourse(), false)
+		time.Sleep(3 * time.Second)
 		expect(t, f.ranItsCourse(), true)
 	})
 }

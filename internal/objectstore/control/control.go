@@ -101,8 +101,8 @@ type Outcome struct {
 
 // A Report describes the requests that the service has received.
 type Report struct {
-	// Tried has the kinds of request that came while a fault was waiting. For each, it has the IDs of
-	// the rules that have given it each failure in [Required] and [BeforeCrashes].
+	// Tried has the kinds of request that came while a fault was waiting. For each, it has the
+	// IDs of the rules that have given it each failure in [Required] and [BeforeCrashes].
 	Tried map[string]map[string][]int
 	// Unsupported describes the first few requests that the service does not implement.
 	Unsupported []string

@@ -28,7 +28,7 @@ var (
 	keyNames   = strings.Fields("key name k path id")
 	valueNames = strings.Fields("value val v content data payload")
 	idNames    = strings.Fields("request_id client_id idempotency_key seq serial sequence sequence_number seq_num")
-	// otherSuccess matches the values of an enum that mean success, but count as errors in `error:`.
+	// otherSuccess matches the names for success that `error:` would take for errors.
 	otherSuccess = regexp.MustCompile(`^(?:(?:STATUS|CODE|RESULT|OUTCOME)_)?(?:APPLIED|COMMITTED|STORED|DONE)$`)
 )
 
