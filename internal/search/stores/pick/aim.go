@@ -49,6 +49,7 @@ func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
 		st.lengths = weights[time.Duration]{{1, factor * st.lengths[0].value}}
 	case a.Objects:
 		*st, t.name = *objectErrors, firstWithKills
+		st.lengths = weights[time.Duration]{{1, factor * time.Minute}} // the rarer requests have their turn late
 	case a.Lags:
 		st.lengths[0].value, st.thresholds[0].value, st.loads = factor*lagTime, mostLowest, weights[load]{{1, full}}
 	case a.Group == nemesis.Absences:
