@@ -17,8 +17,9 @@ import (
 // keeps whichever were lucky. But only holds in the function with the mistake open it reliably, so
 // that function identifies the race.
 
-// raceTries is how many runs measure the effect of some holds.
-const raceTries = 6
+// raceTries is how many runs measure the effect of some holds. Unlikely ones get only
+// quickTries to show any.
+const raceTries, quickTries = 6, 2
 
 // race returns the function in which holds cause the failure of a case most often, and a case that
 // fails with only those. It returns "" if the case is no race, or no function stands out.
@@ -47,7 +48,7 @@ func (p *prober) race(c shrink.Case) (string, shrink.Case) {
 		}
 		most = raceTries - 1
 	} else if len(own) == 1 && len(c.Faults) == 0 {
-		if function, most = own[0], max(most, len(p.failingSeeds(busy, most))); most == raceTries {
+		if function, most = own[0], max(most, len(p.failingSeeds(busy, most, quickTries))); most == raceTries {
 			return function, c
 		}
 	}
@@ -58,13 +59,17 @@ func (p *prober) race(c shrink.Case) (string, shrink.Case) {
 		}
 		return "", c
 	}
-	candidates := lists.AddOnce(own, p.heldFunctions(busy)...)
+	candidates, best := lists.AddOnce(own, p.heldFunctions(busy)...), 0
 	for _, other := range candidates[:min(len(candidates), maxProbes)] {
 		if busy.Holds = []string{other}; other == function {
 			continue
 		}
-		if seeds := p.failingSeeds(busy, most); len(seeds) > most {
-			function, most = other, len(seeds)
+		toBeat, patience := most, quickTries
+		if len(own) > 1 && slices.Contains(own, other) { // one failure shows that it needs no other
+			toBeat, patience = best, raceTries
+		}
+		if seeds := p.failingSeeds(busy, toBeat, patience); len(seeds) > toBeat {
+			function, best, most = other, len(seeds), max(most, len(seeds))
 			adopt(seeds[0])
 		}
 	}
@@ -94,8 +99,7 @@ func (p *prober) mayRace(c shrink.Case) bool {
 
 // failingSeeds returns those of a case's tries. It gives up once they cannot exceed a number, or if
 // the first few have all passed.
-func (p *prober) failingSeeds(c shrink.Case, toBeat int) (seeds []int64) {
-	const few = 2
+func (p *prober) failingSeeds(c shrink.Case, toBeat, few int) (seeds []int64) {
 	boot := runspec.BootSeed(c.Seed)
 	for i := 0; i < raceTries && len(seeds)+raceTries-i > toBeat && (len(seeds) > 0 || i < few); i++ {
 		if c.Seed = runspec.WithSameBoot(boot, maxProbes+i); p.fails(c) != nil {
