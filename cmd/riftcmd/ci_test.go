@@ -66,9 +66,9 @@ func TestEachLongTargetRunsWeekly(t *testing.T) {
 	if table, _, _ = strings.Cut(table, "\n\n"); !found {
 		t.Fatal("CONTRIBUTING.md has no table of long targets")
 	}
-	for _, target := range regexp.MustCompile(`make ([\w-]+)`).FindAllStringSubmatch(table, -1) {
+	for _, target := range regexp.MustCompile("[|,] `make ([a-z-]+)").FindAllStringSubmatch(table, -1) {
 		if !slices.Contains(weekly.Jobs["long"].Strategy.Matrix.Target, target[1]) {
-			t.Errorf("the weekly workflow lacks %s", target[0])
+			t.Errorf("the weekly workflow lacks make %s", target[1])
 		}
 	}
 }
