@@ -169,7 +169,7 @@ func (s *Server) isRecovering(caller netip.Addr) bool {
 }
 
 // isLastUndisturbed reports whether other nodes send such requests too, and all wait to retry one.
-// One node must go on, or nobody observes what happens between a failure and its retry.
+// One node must continue, or no client sees what happens between a failure and its retry.
 func (s *Server) isLastUndisturbed(r *request) bool {
 	waiting := 0
 	for caller, last := range s.kinds[r.name].callers {
