@@ -5,6 +5,7 @@ GO           ?= go
 BIN          := bin
 RIFT         := $(BIN)/rift
 SCORE        := cmd/internal/dev/score
+E2E          := ./cmd/internal/e2e
 SYSTEMS_TIME ?= 60s
 CHAOS_TIME   ?= 30s
 CHAOS_SEED   ?=
@@ -54,9 +55,10 @@ test: ## run the quick tests of every area, after each change
 test-all: ## run all tests at full length, including the slow kernel and Docker suites and the whole manual
 race: ## run the quick tests of the concurrent packages with the race detector
 
+# Nobody runs the programs for macOS, so they are compiled without optimization, which is faster.
 lint: ## run vet, staticcheck, gofumpt and the comment width check, and build for macOS and arm64
 	$(GO) vet ./...
-	GOOS=darwin GOARCH=arm64 $(GO) build ./cmd/rift ./cmd/clusterctl ./cmd/node
+	GOOS=darwin GOARCH=arm64 $(GO) build '-gcflags=all=-dwarf=false -N -l' ./cmd/rift ./cmd/clusterctl ./cmd/node
 	GOOS=linux GOARCH=arm64 $(GO) vet ./nemesis/vdso
 	$(GO) tool staticcheck ./...
 	staticcheck=$$($(GO) tool -n staticcheck) && for module in internal/stores harness/rifttest $(SCORE)/servers; do \

@@ -9,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"rift/cmd/internal/e2e"
 	"rift/harness/need"
 )
 
@@ -19,7 +20,7 @@ func TestTheActionLeavesTheJobsUserAndToolchainAlone(t *testing.T) {
 		Runs struct{ Steps []struct{ Uses, Run string } }
 	}
 	if err == nil {
-		err = yaml.Unmarshal([]byte(read(t, filepath.Join(source, "action.yml"))), &action)
+		err = yaml.Unmarshal([]byte(e2e.Read(t, filepath.Join(source, "action.yml"))), &action)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -49,5 +50,5 @@ func TestTheActionLeavesTheJobsUserAndToolchainAlone(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", step.Run, err, &out)
 		}
 	}
-	inOrder(t, out.String(), `make with temp/rift-go/cache, root ''`, `sudo apparmor_parser`, `/rift" .* userns`, `dir=rift-store`, `\nrift soak .* -- go test`)
+	e2e.InOrder(t, out.String(), `make with temp/rift-go/cache, root ''`, `sudo apparmor_parser`, `/rift" .* userns`, `dir=rift-store`, `\nrift soak .* -- go test`)
 }

@@ -2,22 +2,16 @@ package riftcmd
 
 import (
 	"context"
-	"fmt"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"rift/checker"
+	"rift/cmd/internal/e2e"
 	"rift/harness"
 	"rift/harness/gen"
 	"rift/harness/history"
-	"rift/harness/need"
 	"rift/harness/system"
-	"rift/internal/base/lists"
-	"rift/internal/history/crashstate"
-	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/trial/judge"
 	"rift/nemesis"
 	"rift/workloads"
@@ -65,35 +59,11 @@ func TestAdditionsAreKnown(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, out, errOut := rift(t, "plan", "--workload", "mine", "--nemesis", "outage", "--seed", "1")
-	if code != exitValid || !strings.Contains(out, " outage ") {
+	if code != e2e.ExitValid || !strings.Contains(out, " outage ") {
 		t.Errorf("exit %d: %s%s", code, out, errOut)
 	}
 	report := judge.Run(t.Context(), &history.Run{}, mine)
 	if !slices.ContainsFunc(report.Results, func(r checker.Result) bool { return r.Checker == "own" && r.Verdict == checker.Invalid }) {
 		t.Errorf("the checker that was added did not judge: %+v", report.Results)
-	}
-}
-
-func TestRenamedCopiesGiveTheSameTable(t *testing.T) {
-	need.Full(t)
-	t.Parallel()
-	file := crashStore(t, "log", "none")
-	program := filepath.Join(t.TempDir(), "rift")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s", "-o", program, "./testdata/copies").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	table := func(workload, kinds string) string {
-		args := []string{"soak", file, "--cluster", "sim", "--store", t.TempDir(), "--name", "night", "--seed", "1", "--jobs", "1", "--runs", "30", "-w", workload, "--nemesis", kinds}
-		out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
-		record := recordOf(t, args, string(out))
-		if states := record.Enumeration.Counts(); err != nil || states.Tried() == 0 || states[crashstate.Unknown] > 0 {
-			t.Fatalf("%v, with the crash states %v\n%s", err, states, out)
-		}
-		return lists.Join(record.Guarantees, "\n", func(c guarantee.Cell) string {
-			return fmt.Sprint(c.Guarantee, " ", c.Faults, " ", c.Result)
-		})
-	}
-	if want, got := table("durability", "kill,pause"), table("my-durability", "my-kill,my-pause"); got != want || !strings.Contains(got, "writes-survive crashes held") {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

@@ -42,7 +42,7 @@ var belowTrials = []string{"helpers", "node", "history", "checker", "workloads",
 
 // testSupport are the packages that only tests may import. They belong to no layer.
 var testSupport = []string{
-	"checker/internal/checkertest", "harness/built", "harness/need", "harness/internal/hosttest",
+	"checker/internal/checkertest", "cmd/internal/e2e", "harness/built", "harness/need", "harness/internal/hosttest",
 	"internal/base/bubble", "internal/browsertest", "nemesis/internal/faulttest", "node/internal/nodetest",
 }
 

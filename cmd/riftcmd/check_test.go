@@ -11,32 +11,23 @@ import (
 
 	"rift/checker"
 	"rift/cmd/internal/check/promise"
+	"rift/cmd/internal/e2e"
 	"rift/harness/history"
 	"rift/harness/need"
 )
 
-// file writes text to a temporary file and returns its path.
-func file(t *testing.T, name, text string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 // exits are the exit codes of the verdicts.
-var exits = map[string]int{"valid": exitValid, "invalid": exitInvalid, "unknown": exitUnknown}
+var exits = map[string]int{"valid": e2e.ExitValid, "invalid": e2e.ExitInvalid, "unknown": e2e.ExitUnknown}
 
 // TestEveryPromiseRejectsAndAccepts checks the histories in testdata/promises.txt. Each guarantee
 // needs at least one valid and one invalid history there.
 func TestEveryPromiseRejectsAndAccepts(t *testing.T) {
 	seen := make(map[string]int)
-	for _, section := range strings.Split(read(t, filepath.Join("testdata", "promises.txt")), "\n== ")[1:] {
+	for _, section := range strings.Split(e2e.Read(t, filepath.Join("testdata", "promises.txt")), "\n== ")[1:] {
 		head, body, _ := strings.Cut(section, "\n")
 		words := strings.Fields(head) // promise, verdict, perhaps settings
 		seen[words[0]+" "+words[1]]++
-		args := []string{"check", "--workload", words[0], file(t, "history.log", strings.TrimSpace(body)+"\n")}
+		args := []string{"check", "--workload", words[0], e2e.File(t, "history.log", strings.TrimSpace(body)+"\n")}
 		if len(words) == 3 {
 			if model, is := strings.CutPrefix(words[2], promise.ConsistencyModel+"="); is {
 				args = append(args, "--"+promise.ConsistencyModel, model)
@@ -56,7 +47,7 @@ func TestEveryPromiseRejectsAndAccepts(t *testing.T) {
 }
 
 func TestCheckNamesWhatIsWrongWithItsArguments(t *testing.T) {
-	lines := file(t, "h.jsonl", `{"type":"invoke","f":"read"}`)
+	lines := e2e.File(t, "h.jsonl", `{"type":"invoke","f":"read"}`)
 	for args, mention := range map[string]string{
 		"check FILE":                 "--workload is required for a history file",
 		"check --workload mutx FILE": `did you mean "mutex"?`,
@@ -85,8 +76,8 @@ func TestCheckNamesWhatIsWrongWithItsArguments(t *testing.T) {
 	} {
 		args = strings.NewReplacer("FILE", lines, "DIR", filepath.Dir(lines)).Replace(args)
 		code, _, errOut := rift(t, strings.Fields(args)...)
-		if code != exitUsage || !strings.Contains(errOut, mention) {
-			t.Errorf("rift %s: exit %d, %q; want exit %d and %q", args, code, errOut, exitUsage, mention)
+		if code != e2e.ExitUsage || !strings.Contains(errOut, mention) {
+			t.Errorf("rift %s: exit %d, %q; want exit %d and %q", args, code, errOut, e2e.ExitUsage, mention)
 		}
 	}
 }
@@ -112,9 +103,9 @@ INFO  jepsen.util - 1	:invoke	:rea`,
 
 func TestEachFormIsToldApartAndJudgedUpToTheDamage(t *testing.T) {
 	for name, text := range stale {
-		path := file(t, "history", text)
+		path := e2e.File(t, "history", text)
 		code, out, errOut := rift(t, "check", "--workload", "register", path)
-		if code != exitInvalid || !strings.Contains(out, "("+name+")") || !strings.Contains(out, "dropped 1 line, starting at line 5") {
+		if code != e2e.ExitInvalid || !strings.Contains(out, "("+name+")") || !strings.Contains(out, "dropped 1 line, starting at line 5") {
 			t.Errorf("%s: exit %d\n%s%s", name, code, out, errOut)
 		}
 		if beside, _ := os.ReadDir(filepath.Dir(path)); len(beside) != 1 {
@@ -125,14 +116,14 @@ func TestEachFormIsToldApartAndJudgedUpToTheDamage(t *testing.T) {
 
 func TestGarbageProvesNothing(t *testing.T) {
 	for _, text := range []string{"", "# A heading\n", "{\"index\":", "{:process", "[{\"type\":\"ok\"}]", "\x00\xff"} {
-		if code, out, errOut := rift(t, "check", "--workload", "register", file(t, "history", text)); code != exitUnknown || !strings.Contains(out, "\n! ") {
+		if code, out, errOut := rift(t, "check", "--workload", "register", e2e.File(t, "history", text)); code != e2e.ExitUnknown || !strings.Contains(out, "\n! ") {
 			t.Errorf("%q: exit %d, without a note\n%s%s", text, code, out, errOut)
 		}
 	}
 }
 
 func TestResultsAsJSON(t *testing.T) {
-	path := file(t, "h.jsonl", stale["jsonl"])
+	path := e2e.File(t, "h.jsonl", stale["jsonl"])
 	code, out, _ := rift(t, "check", "--json", "--workload", "register", path)
 	var got struct {
 		Judged string
@@ -141,15 +132,15 @@ func TestResultsAsJSON(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &got); err != nil {
 		t.Fatalf("%v in:\n%s", err, out)
 	}
-	if code != exitInvalid || got.Judged != path || got.Verdict != checker.Invalid || len(got.Results) != 1 || len(got.Notes) != 1 {
+	if code != e2e.ExitInvalid || got.Judged != path || got.Verdict != checker.Invalid || len(got.Results) != 1 || len(got.Notes) != 1 {
 		t.Errorf("exit %d, %+v", code, got)
 	}
 }
 
 func TestWithOutAFolderIsMadeThatCanBeJudgedAgain(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "report")
-	args := []string{"check", "--workload", "semaphore", "--model-arg", "n=3", "--out", dir, file(t, "h.log", "0 :invoke :acquire 3\n0 :ok :acquire 3\n1 :invoke :acq")}
-	if code, out, errOut := rift(t, args...); code != exitValid || !strings.Contains(out, "report "+dir) {
+	args := []string{"check", "--workload", "semaphore", "--model-arg", "n=3", "--out", dir, e2e.File(t, "h.log", "0 :invoke :acquire 3\n0 :ok :acquire 3\n1 :invoke :acq")}
+	if code, out, errOut := rift(t, args...); code != e2e.ExitValid || !strings.Contains(out, "report "+dir) {
 		t.Fatalf("exit %d\n%s%s", code, out, errOut)
 	}
 	for _, name := range []string{history.ReportFile, history.ResultsFile, history.HistoryFile, history.TestFile} {
@@ -157,14 +148,14 @@ func TestWithOutAFolderIsMadeThatCanBeJudgedAgain(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	before := read(t, filepath.Join(dir, history.ResultsFile))
-	if code, out, errOut := rift(t, "check", dir); code != exitValid || read(t, filepath.Join(dir, history.ResultsFile)) != before {
+	before := e2e.Read(t, filepath.Join(dir, history.ResultsFile))
+	if code, out, errOut := rift(t, "check", dir); code != e2e.ExitValid || e2e.Read(t, filepath.Join(dir, history.ResultsFile)) != before {
 		t.Errorf("judged again: exit %d, or other results\n%s%s", code, out, errOut)
 	}
-	if code, _, _ := rift(t, "check", "--model-arg", "n=2", filepath.Join(dir, history.HistoryFile)); code != exitInvalid {
+	if code, _, _ := rift(t, "check", "--model-arg", "n=2", filepath.Join(dir, history.HistoryFile)); code != e2e.ExitInvalid {
 		t.Errorf("told otherwise: exit %d", code)
 	}
-	if code, _, _ := rift(t, args...); code != exitUsage {
+	if code, _, _ := rift(t, args...); code != e2e.ExitUsage {
 		t.Errorf("an old folder was overwritten: exit %d", code)
 	}
 }
@@ -176,7 +167,7 @@ func TestKnownVerdicts(t *testing.T) {
 	judged := func(want string, args ...string) {
 		t.Helper()
 		code, out, errOut := rift(t, append([]string{"check"}, args...)...)
-		nothing := want == "valid" && code == exitUnknown && strings.Contains(out, "No operation succeeded")
+		nothing := want == "valid" && code == e2e.ExitUnknown && strings.Contains(out, "No operation succeeded")
 		if code != exits[want] && !nothing {
 			t.Errorf("rift check %s: exit %d, %s wanted\n%s%s", args, code, want, out, errOut)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
+	"rift/cmd/internal/e2e"
 	"rift/harness/need"
 )
 
@@ -33,7 +34,7 @@ type workflow struct {
 // TestWorkflowsAndUnitsNameWhatIsThere parses the workflows and systemd units, and every rift
 // command in them.
 func TestWorkflowsAndUnitsNameWhatIsThere(t *testing.T) {
-	makefile := read(t, "../../Makefile") + read(t, "../internal/dev/build.mk") + read(t, "../internal/dev/dev.mk")
+	makefile := e2e.Read(t, "../../Makefile") + e2e.Read(t, "../internal/dev/build.mk") + e2e.Read(t, "../internal/dev/dev.mk")
 	files, err := filepath.Glob("../../.github/workflows/*.yml")
 	if err != nil || len(files) < 2 {
 		t.Fatalf("workflows: %v, %v", files, err)
@@ -41,7 +42,7 @@ func TestWorkflowsAndUnitsNameWhatIsThere(t *testing.T) {
 	for _, file := range append(files, "../../docs/examples/parts/matrix.yml") {
 		checkWorkflow(t, file, makefile)
 	}
-	if n := checkCommands(t, "the action", strings.ReplaceAll(read(t, "../../.github/actions/soak/action.yml"), "  rift soak", "bin/rift soak")); n == 0 {
+	if n := checkCommands(t, "the action", strings.ReplaceAll(e2e.Read(t, "../../.github/actions/soak/action.yml"), "  rift soak", "bin/rift soak")); n == 0 {
 		t.Error("the action has no command of rift")
 	}
 	unit, err := os.ReadFile("../../docs/examples/systemd/rift-soak.service")
@@ -59,10 +60,10 @@ func TestEachLongTargetRunsWeekly(t *testing.T) {
 			Strategy struct{ Matrix struct{ Target []string } }
 		}
 	}
-	if err := yaml.Unmarshal([]byte(read(t, "../../.github/workflows/weekly.yml")), &weekly); err != nil {
+	if err := yaml.Unmarshal([]byte(e2e.Read(t, "../../.github/workflows/weekly.yml")), &weekly); err != nil {
 		t.Fatal(err)
 	}
-	_, table, found := strings.Cut(read(t, "../../CONTRIBUTING.md"), "| Subject | Target |")
+	_, table, found := strings.Cut(e2e.Read(t, "../../CONTRIBUTING.md"), "| Subject | Target |")
 	if table, _, _ = strings.Cut(table, "\n\n"); !found {
 		t.Fatal("CONTRIBUTING.md has no table of long targets")
 	}
@@ -75,22 +76,22 @@ func TestEachLongTargetRunsWeekly(t *testing.T) {
 
 func TestAReleaseWaitsForTheTestsAndTheLinters(t *testing.T) {
 	var w workflow
-	if err := yaml.Unmarshal([]byte(read(t, "../../.github/workflows/release.yml")), &w); err != nil {
+	if err := yaml.Unmarshal([]byte(e2e.Read(t, "../../.github/workflows/release.yml")), &w); err != nil {
 		t.Fatal(err)
 	}
 	var before strings.Builder
 	needs, _ := w.Jobs["release"].Needs.([]any)
 	for _, job := range needs {
-		before.WriteString(read(t, filepath.Join("../..", w.Jobs[job.(string)].Uses)))
+		before.WriteString(e2e.Read(t, filepath.Join("../..", w.Jobs[job.(string)].Uses)))
 	}
-	inOrder(t, before.String(), "run: make lint", "run: make test", `" make chaos`)
+	e2e.InOrder(t, before.String(), "run: make lint", "run: make test", `" make chaos`)
 }
 
 // checkWorkflow parses a workflow, and checks its actions, make targets and rift commands.
 func checkWorkflow(t *testing.T, file, makefile string) {
 	t.Helper()
 	var w workflow
-	if err := yaml.Unmarshal([]byte(read(t, file)), &w); err != nil || len(w.On) == 0 || len(w.Jobs) == 0 {
+	if err := yaml.Unmarshal([]byte(e2e.Read(t, file)), &w); err != nil || len(w.On) == 0 || len(w.Jobs) == 0 {
 		t.Errorf("%s: %v, %+v", file, err, w)
 	}
 	for name, job := range w.Jobs {

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"rift/cmd/internal/e2e"
 )
 
 // TestCompletion sends the requests that shells send.
@@ -33,7 +35,7 @@ func TestCompletion(t *testing.T) {
 	} {
 		words := strings.Split(typed, " ")
 		code, out, errOut := rift(t, append([]string{"__complete"}, words...)...)
-		if code != exitValid || !strings.Contains(out, want) {
+		if code != e2e.ExitValid || !strings.Contains(out, want) {
 			t.Errorf("rift %s: exit %d, %q wanted\n%s%s", typed, code, want, out, errOut)
 		}
 	}
@@ -42,14 +44,14 @@ func TestCompletion(t *testing.T) {
 // TestManual expects a man page for each command, and a script for each shell.
 func TestManual(t *testing.T) {
 	dir := t.TempDir()
-	if code, _, errOut := rift(t, "manual", dir); code != exitValid {
+	if code, _, errOut := rift(t, "manual", dir); code != e2e.ExitValid {
 		t.Fatal(errOut)
 	}
 	for path, has := range map[string]string{
 		"man/man1/rift.1": "rift-run(1)", "man/man1/rift-run.1": "\\fB--workload\\fP", "man/man1/rift-sim-bugs.1": "bugs",
 		"bash-completion/completions/rift": "__start_rift", "zsh/site-functions/_rift": "#compdef rift", "fish/vendor_completions.d/rift.fish": "complete -c rift",
 	} {
-		if text := read(t, filepath.Join(dir, path)); !strings.Contains(text, has) {
+		if text := e2e.Read(t, filepath.Join(dir, path)); !strings.Contains(text, has) {
 			t.Errorf("%s has no %q", path, has)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
+	"rift/cmd/internal/e2e"
 )
 
 // TestDocsAreFresh also runs the example in docs/reference/histories.md.
@@ -20,11 +21,11 @@ func TestDocsAreFresh(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if read(t, filepath.Join(docs, name)) != want {
+		if e2e.Read(t, filepath.Join(docs, name)) != want {
 			t.Errorf("docs/%s is stale: run `make docs`", name)
 		}
 	}
-	example := read(t, filepath.Join(docs, "reference/histories.md"))
+	example := e2e.Read(t, filepath.Join(docs, "reference/histories.md"))
 	if !strings.Contains(example, "✗ INVALID") || !strings.Contains(example, "The exit code is 1.") {
 		t.Error("the example in docs/reference/histories.md shows no violation")
 	}
@@ -36,19 +37,19 @@ func TestDocsWritesTheParts(t *testing.T) {
 		t.Fatal(err)
 	}
 	path := filepath.Join(docs, "reference/checkers.md")
-	fresh := read(t, path)
+	fresh := e2e.Read(t, path)
 	head, rest, _ := strings.Cut(fresh, "| Workload |")
 	_, tail, _ := strings.Cut(rest, "<!-- end workloads -->")
 	if err := os.WriteFile(path, []byte(head+"stale <!-- end workloads -->"+tail), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if code, _, errOut := rift(t, "docs", docs); code != exitValid || read(t, path) != fresh {
+	if code, _, errOut := rift(t, "docs", docs); code != e2e.ExitValid || e2e.Read(t, path) != fresh {
 		t.Errorf("exit %d, %s; the table did not come back", code, errOut)
 	}
 	if err := os.WriteFile(path, []byte("nothing"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if code, _, errOut := rift(t, "docs", docs); code != exitFailed || !strings.Contains(errOut, "has no place for its part") {
+	if code, _, errOut := rift(t, "docs", docs); code != e2e.ExitFailed || !strings.Contains(errOut, "has no place for its part") {
 		t.Errorf("exit %d, %s", code, errOut)
 	}
 }
@@ -64,7 +65,7 @@ func TestCommandsInSentencesExist(t *testing.T) {
 	rift := root.New(&command.App{})
 	rift.InitDefaultHelpCmd()
 	for _, page := range append(pages, filepath.Join(repository, "README.md")) {
-		for _, m := range span.FindAllStringSubmatch(read(t, page), -1) {
+		for _, m := range span.FindAllStringSubmatch(e2e.Read(t, page), -1) {
 			c, args, err := rift.Find(strings.Fields(m[1]))
 			if err != nil || !c.HasParent() {
 				t.Errorf("%s: %s: no such command: %v", page, m[0], err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"rift/cmd/internal/command/root"
+	"rift/cmd/internal/e2e"
 	"rift/harness/history"
 )
 
@@ -65,7 +66,7 @@ func TestCommonTyposGetAdvice(t *testing.T) {
 		"export store/latest/test.json":   "is a file; expected a run directory, such as store/latest",
 		"adopt .":                         "is not a run directory",
 	} {
-		if code, _, errOut := rift(t, strings.Fields(args)...); code != exitUsage || !strings.Contains(errOut, want) {
+		if code, _, errOut := rift(t, strings.Fields(args)...); code != e2e.ExitUsage || !strings.Contains(errOut, want) {
 			t.Errorf("rift %s: exit %d, %s; want %s", args, code, errOut, want)
 		}
 	}
@@ -78,7 +79,7 @@ func TestAPortThatIsTaken(t *testing.T) {
 	}
 	defer taken.Close()
 	code, _, errOut := rift(t, "serve", "--store", t.TempDir(), "--listen", taken.Addr().String())
-	if code != exitFailed || !strings.Contains(errOut, taken.Addr().String()+" is already in use") || !strings.Contains(errOut, "--listen 127.0.0.1:0 to pick a free port") {
+	if code != e2e.ExitFailed || !strings.Contains(errOut, taken.Addr().String()+" is already in use") || !strings.Contains(errOut, "--listen 127.0.0.1:0 to pick a free port") {
 		t.Errorf("exit %d, %s", code, errOut)
 	}
 }
@@ -104,7 +105,7 @@ func TestCasesAreAdoptedInACheckout(t *testing.T) {
 		}
 	}
 	t.Chdir(dir)
-	if code, _, errOut := rift(t, "adopt", "."); code != exitUsage || !strings.Contains(errOut, wanted+" does not exist") {
+	if code, _, errOut := rift(t, "adopt", "."); code != e2e.ExitUsage || !strings.Contains(errOut, wanted+" does not exist") {
 		t.Errorf("exit %d, %s", code, errOut)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"rift/cmd/internal/e2e"
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/harness/sim/native"
@@ -28,7 +29,7 @@ func (d desk) follow(commands ...string) (forms []string) {
 		}
 		forms = append(forms, form)
 		exit, out, _ := d.paste(commands[i], false)
-		if exit != exitValid && exit != exitInvalid {
+		if exit != e2e.ExitValid && exit != e2e.ExitInvalid {
 			d.t.Errorf("%s ends with exit code %d:\n%s", commands[i], exit, out)
 		}
 		commands = append(commands, commandsIn(inText, out)...)
@@ -42,7 +43,7 @@ func TestTheNextStepsLeadFromACrashToARegressionTest(t *testing.T) {
 	need.Full(t)
 	need.Machine(t, native.Able(t.Context()))
 	need.Program(t, "gdb")
-	d, source := newDesk(t), read(t, "testdata/overflow.c")
+	d, source := newDesk(t), e2e.Read(t, e2e.Testdata("overflow.c"))
 	compile := func(source string) {
 		cc := exec.CommandContext(t.Context(), need.Program(t, "cc"), "-g", "-pthread", "-o", filepath.Join(d.dir, "kv"), "-x", "c", "-")
 		cc.Stdin = strings.NewReader(source)
@@ -65,7 +66,7 @@ func TestTheNextStepsLeadFromACrashToARegressionTest(t *testing.T) {
 	}
 	_, out, _ := d.paste("bin/rift sim kv.yaml --time 1s --rate 40 --seed 1 --holds none", false)
 	dir := runDir(t, out)
-	page := read(t, filepath.Join(d.dir, dir, history.ReportFile))
+	page := e2e.Read(t, filepath.Join(d.dir, dir, history.ReportFile))
 	expectForms(d.follow(commandsIn(inText, out)...), "replay", "shrink", "report", "adopt", "regress")
 	expectForms(desk{t, filepath.Join(d.dir, dir)}.follow(commandsIn(inPage, page)...), "replay --stop-at", "replay --debug", "replay --branches", "check")
 

@@ -3,6 +3,8 @@ package riftcmd
 import (
 	"strings"
 	"testing"
+
+	"rift/cmd/internal/e2e"
 )
 
 func TestBadHostsAreRefused(t *testing.T) {
@@ -20,7 +22,7 @@ func TestBadHostsAreRefused(t *testing.T) {
 		"agent --listen 127.0.0.1:0 --tls .": "--tls: open tls.crt",
 	} {
 		t.Setenv("PATH", "") // no ssh, should a check let something pass
-		if code, _, errOut := rift(t, strings.Fields(args)...); code != exitUsage || !strings.Contains(errOut, want) {
+		if code, _, errOut := rift(t, strings.Fields(args)...); code != e2e.ExitUsage || !strings.Contains(errOut, want) {
 			t.Errorf("rift %s: exit %d, %q; want %q", args, code, errOut, want)
 		}
 	}

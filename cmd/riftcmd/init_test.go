@@ -7,13 +7,15 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"rift/cmd/internal/e2e"
 )
 
 func TestInitWritesFilesAndSaysWhatIsNext(t *testing.T) {
 	dir := t.TempDir()
 	args := []string{"init", dir, "--program", "./kv", "--args", "-listen $IP:80", "--client", "python", "--port", "80", "--workflow"}
 	code, out, errOut := rift(t, args...)
-	if code != exitValid || !strings.HasSuffix(out, "--check\n  rift run "+filepath.Join(dir, "kv.yaml")+"\n") {
+	if code != e2e.ExitValid || !strings.HasSuffix(out, "--check\n  rift run "+filepath.Join(dir, "kv.yaml")+"\n") {
 		t.Fatalf("exit %d, %s%s", code, out, errOut)
 	}
 	const want = `program: ./kv
@@ -22,18 +24,18 @@ run: [-listen, "$IP:80"]
 port: 80
 client: python3 client.py
 `
-	if got := read(t, filepath.Join(dir, "kv.yaml")); !strings.Contains(got, want) {
+	if got := e2e.Read(t, filepath.Join(dir, "kv.yaml")); !strings.Contains(got, want) {
 		t.Errorf("got %s", got)
 	}
-	if got := read(t, filepath.Join(dir, "client.py")); got != read(t, filepath.Join(repository, "docs/examples/clients/client.py")) {
+	if got := e2e.Read(t, filepath.Join(dir, "client.py")); got != e2e.Read(t, filepath.Join(repository, "docs/examples/clients/client.py")) {
 		t.Errorf("got %s", got)
 	}
 	workflow := filepath.Join(dir, ".github", "workflows", "rift.yml")
 	checkWorkflow(t, workflow, "")
-	if n := checkCommands(t, workflow, strings.ReplaceAll(read(t, workflow), " rift soak", " bin/rift soak")); n != 1 {
+	if n := checkCommands(t, workflow, strings.ReplaceAll(e2e.Read(t, workflow), " rift soak", " bin/rift soak")); n != 1 {
 		t.Errorf("the workflow has %d commands of rift", n)
 	}
-	if code, _, errOut := rift(t, args...); code != exitUsage || !strings.Contains(errOut, "will not overwrite "+filepath.Join(dir, "kv.yaml")) {
+	if code, _, errOut := rift(t, args...); code != e2e.ExitUsage || !strings.Contains(errOut, "will not overwrite "+filepath.Join(dir, "kv.yaml")) {
 		t.Errorf("again: exit %d, %s", code, errOut)
 	}
 }
@@ -51,7 +53,7 @@ func TestInitRefusesWhatItCannotWrite(t *testing.T) {
 		t.Chdir(dir)
 		code, _, errOut := rift(t, append([]string{"init"}, args...)...)
 		files, err := os.ReadDir(dir)
-		if code != exitUsage || !strings.Contains(errOut, want) || err != nil || len(files) > 0 {
+		if code != e2e.ExitUsage || !strings.Contains(errOut, want) || err != nil || len(files) > 0 {
 			t.Errorf("%q: exit %d, %s; %d files", args, code, errOut, len(files))
 		}
 	}
@@ -60,7 +62,7 @@ func TestInitRefusesWhatItCannotWrite(t *testing.T) {
 func TestSchemaIsTheOneOfTheDocs(t *testing.T) {
 	code, out, errOut := rift(t, "schema")
 	var schema map[string]any
-	if code != exitValid || yaml.Unmarshal([]byte(out), &schema) != nil || out != read(t, filepath.Join(repository, "docs/schema/system.schema.json")) {
+	if code != e2e.ExitValid || yaml.Unmarshal([]byte(out), &schema) != nil || out != e2e.Read(t, filepath.Join(repository, "docs/schema/system.schema.json")) {
 		t.Errorf("exit %d, %s%s", code, out, errOut)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"rift/cmd/internal/e2e"
 	"rift/harness/built"
 	"rift/harness/need"
 )
@@ -31,11 +32,11 @@ func TestInstalled(t *testing.T) {
 		cmd.Dir = t.TempDir()
 		cmd.Env = []string{"PATH=/usr/sbin:/sbin", "HOME=" + os.Getenv("HOME")} // for the firewall, and the cache
 		out, err := cmd.CombinedOutput()
-		if cmd.ProcessState == nil || cmd.ProcessState.ExitCode() != exitInvalid || !strings.Contains(string(out), "INVALID") {
+		if cmd.ProcessState == nil || cmd.ProcessState.ExitCode() != e2e.ExitInvalid || !strings.Contains(string(out), "INVALID") {
 			t.Errorf("rift %s: %v\n%s", args, err, out)
 		}
 	}
 	use("sim", "--bug", "stale-read", "--seed", "2")
-	needCluster(t)
+	e2e.NeedCluster(t)
 	use("run", "--cluster", "local", "--bug", "stale-read", "--time", "5s", "--seed", "1")
 }

@@ -3,6 +3,8 @@ package riftcmd
 import (
 	"strings"
 	"testing"
+
+	"rift/cmd/internal/e2e"
 )
 
 func TestMistakesInTheFlagsOfKubernetes(t *testing.T) {
@@ -15,7 +17,7 @@ func TestMistakesInTheFlagsOfKubernetes(t *testing.T) {
 		"bench --cluster kubernetes":        "does not support",
 		"image":                             "one file",
 	} {
-		if code, _, errOut := rift(t, strings.Fields(args)...); code != exitUsage || !strings.Contains(errOut, want) {
+		if code, _, errOut := rift(t, strings.Fields(args)...); code != e2e.ExitUsage || !strings.Contains(errOut, want) {
 			t.Errorf("%s: exit code %d, %s", args, code, errOut)
 		}
 	}

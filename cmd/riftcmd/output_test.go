@@ -7,6 +7,7 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
+	"rift/cmd/internal/e2e"
 )
 
 // closedPipe is standard output whose reader has gone away.
@@ -23,16 +24,16 @@ func closedPipe(t *testing.T) *command.Pipe {
 
 // TestAClosedPipeEndsQuietly runs a command of each kind into a pipe that nobody reads.
 func TestAClosedPipeEndsQuietly(t *testing.T) {
-	path := file(t, "h.jsonl", stale["jsonl"])
+	path := e2e.File(t, "h.jsonl", stale["jsonl"])
 	for args, code := range map[string]int{
-		"check --workload register FILE":        exitInvalid,
-		"check --json --workload register FILE": exitInvalid,
-		"check --workload register FILE FILE":   exitInvalid,
-		"convert --to edn FILE":                 exitValid,
-		"list":                                  exitValid,
-		"help":                                  exitValid,
-		"version":                               exitValid,
-		"plan --seed 1 --nemesis kill":          exitValid,
+		"check --workload register FILE":        e2e.ExitInvalid,
+		"check --json --workload register FILE": e2e.ExitInvalid,
+		"check --workload register FILE FILE":   e2e.ExitInvalid,
+		"convert --to edn FILE":                 e2e.ExitValid,
+		"list":                                  e2e.ExitValid,
+		"help":                                  e2e.ExitValid,
+		"version":                               e2e.ExitValid,
+		"plan --seed 1 --nemesis kill":          e2e.ExitValid,
 	} {
 		var errOut strings.Builder
 		words := strings.Fields(strings.ReplaceAll(args, "FILE", path))

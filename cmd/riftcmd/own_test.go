@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"rift/cmd/internal/e2e"
 	"rift/harness/need"
 )
 
@@ -25,7 +26,7 @@ func TestAModuleOfOnesOwn(t *testing.T) {
 	err = errors.Join(
 		os.CopyFS(dir, os.DirFS(filepath.Join(root, tickets))),
 		os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module tickets\n\ngo 1.26.0\n\nrequire rift v0.0.0\nreplace rift => "+root+"\n"), 0o600),
-		os.WriteFile(filepath.Join(dir, "go.sum"), []byte(read(t, filepath.Join(root, "go.sum"))), 0o600),
+		os.WriteFile(filepath.Join(dir, "go.sum"), []byte(e2e.Read(t, filepath.Join(root, "go.sum"))), 0o600),
 	)
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +41,7 @@ func TestAModuleOfOnesOwn(t *testing.T) {
 // TestAProgramOfOnesOwn uses the example to find the bug in the example's store.
 func TestAProgramOfOnesOwn(t *testing.T) {
 	need.Full(t)
-	needCluster(t)
+	e2e.NeedCluster(t)
 	bin := t.TempDir()
 	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s", "-o", bin+"/", "./"+tickets+"/...")
 	build.Dir, build.Env = repository, append(os.Environ(), "CGO_ENABLED=0")
@@ -51,7 +52,7 @@ func TestAProgramOfOnesOwn(t *testing.T) {
 		"--bin", filepath.Join(bin, "store"), "--nodes", "1", "--workload", "in-order", "--nemesis", "outage", "--time", "5s", "--seed", "3")
 	cmd.Dir = t.TempDir()
 	out, err := cmd.CombinedOutput()
-	if cmd.ProcessState == nil || cmd.ProcessState.ExitCode() != exitInvalid {
+	if cmd.ProcessState == nil || cmd.ProcessState.ExitCode() != e2e.ExitInvalid {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

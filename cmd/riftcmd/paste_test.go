@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"rift/cmd/internal/e2e"
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
@@ -107,7 +108,7 @@ func (d desk) accepts(where string, commands []string) {
 	}
 	slices.Sort(commands)
 	for _, c := range slices.Compact(commands) {
-		if exit, out, stopped := d.paste(c, true); exit < exitValid || exit > exitUnknown && !stopped || exit > exitFailed {
+		if exit, out, stopped := d.paste(c, true); exit < e2e.ExitValid || exit > e2e.ExitUnknown && !stopped || exit > e2e.ExitFailed {
 			d.t.Errorf("%s has a command that ends with exit code %d: %s\n%s", where, exit, c, out)
 		}
 	}
@@ -123,8 +124,8 @@ func (d desk) downloaded(dir string) {
 	_, markdown, _ := there.paste("rift report . --format markdown", false)
 	var all []string
 	for _, found := range [][]string{
-		commandsIn(inPage, read(d.t, filepath.Join(there.dir, history.ReportFile))),
-		commandsIn(inJUnit, read(d.t, filepath.Join(there.dir, history.JUnitFile))),
+		commandsIn(inPage, e2e.Read(d.t, filepath.Join(there.dir, history.ReportFile))),
+		commandsIn(inJUnit, e2e.Read(d.t, filepath.Join(there.dir, history.JUnitFile))),
 		commandsIn(inText, markdown),
 	} {
 		if len(found) == 0 {
@@ -152,8 +153,8 @@ func TestPrintedCommandsCanBePasted(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
 	const short = "bin/rift sim --time 300ms --nodes 3 --rate 200 --seed "
-	exit, broken := exitValid, ""
-	for seed := 1; exit != exitInvalid && seed <= 20; seed++ {
+	exit, broken := e2e.ExitValid, ""
+	for seed := 1; exit != e2e.ExitInvalid && seed <= 20; seed++ {
 		exit, broken, _ = d.paste(short+strconv.Itoa(seed)+" --bug stale-read", false)
 	}
 	_, healthy, _ := d.paste(short+"1", false)
@@ -221,10 +222,10 @@ func (d desk) serve(flags ...string) func(path string) string {
 // before the commands are pasted elsewhere.
 func TestCommandsOfRunsOnNodesCanBePasted(t *testing.T) {
 	need.Full(t)
-	needCluster(t)
+	e2e.NeedCluster(t)
 	for _, args := range []string{", -stale", ""} {
 		d := newDesk(t)
-		if err := os.CopyFS(d.dir, os.DirFS(filepath.Dir(kvFile(t, args)))); err != nil {
+		if err := os.CopyFS(d.dir, os.DirFS(filepath.Dir(e2e.KVFile(t, args)))); err != nil {
 			t.Fatal(err)
 		}
 		_, out, _ := d.paste("bin/rift run kv.yaml --time 2s --cluster local --seed 1", false)
@@ -253,7 +254,7 @@ func TestCommandsOfASoakCanBePasted(t *testing.T) {
 	}
 	resume := printed[len(printed)-1]
 	exit, out, _ := d.paste(resume, false)
-	if exit != exitInvalid {
+	if exit != e2e.ExitInvalid {
 		t.Fatalf("%s: exit code %d\n%s", resume, exit, out)
 	}
 	d.accepts("the output", commandsIn(inText, out))
@@ -268,7 +269,7 @@ func TestCommandsOfASoakCanBePasted(t *testing.T) {
 	}
 	var all []string
 	for file, pattern := range map[string]*regexp.Regexp{"soak.html": inPage, "soak.md": inText, "soak.xml": inText} {
-		found := commandsIn(pattern, html.UnescapeString(read(t, filepath.Join(there.dir, file))))
+		found := commandsIn(pattern, html.UnescapeString(e2e.Read(t, filepath.Join(there.dir, file))))
 		if len(found) == 0 {
 			t.Fatalf("%s has no commands", file)
 		}
@@ -281,9 +282,9 @@ func TestCommandsOfASoakCanBePasted(t *testing.T) {
 // file to the first run.
 func TestCommandsOfInitAndDoctorCanBePasted(t *testing.T) {
 	need.Full(t)
-	needCluster(t)
+	e2e.NeedCluster(t)
 	d := newDesk(t)
-	if err := os.Rename(filepath.Join(filepath.Dir(kvFile(t, "")), "kv"), filepath.Join(d.dir, "kv")); err != nil {
+	if err := os.Rename(filepath.Join(filepath.Dir(e2e.KVFile(t, "")), "kv"), filepath.Join(d.dir, "kv")); err != nil {
 		t.Fatal(err)
 	}
 	_, out, _ := d.paste("bin/rift doctor kv.yaml", false)

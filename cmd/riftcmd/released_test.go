@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"rift/cmd/internal/e2e"
 	"rift/harness/built"
 	"rift/harness/need"
 	"rift/harness/sim/native"
@@ -71,8 +72,8 @@ func TestReleasedRuns(t *testing.T) {
 			t.Fatalf("%s: %v, %v", archive, runs, err)
 		}
 		for _, run := range runs {
-			if code, out, errOut := process(t, "check", run); code != exitInvalid {
-				t.Errorf("rift check of %s: exit code %d, want %d\n%s%s", archive, code, exitInvalid, out, errOut)
+			if code, out, errOut := e2e.Rift(t, "check", run); code != e2e.ExitInvalid {
+				t.Errorf("rift check of %s: exit code %d, want %d\n%s%s", archive, code, e2e.ExitInvalid, out, errOut)
 			}
 		}
 	}
@@ -84,29 +85,19 @@ func TestReleasedSoaks(t *testing.T) {
 	for _, archive := range need.Released(t, "soak.tar.gz") {
 		store := need.Unpack(t, archive)
 		var record reports.Soak
-		if err := json.Unmarshal([]byte(read(t, filepath.Join(store, "soak", "soak.json"))), &record); err != nil || len(record.Runs) == 0 {
+		if err := json.Unmarshal([]byte(e2e.Read(t, filepath.Join(store, "soak", "soak.json"))), &record); err != nil || len(record.Runs) == 0 {
 			t.Fatalf("%s: %d runs, %v", archive, len(record.Runs), err)
 		}
 		for _, run := range record.Runs {
-			want := map[bool]int{true: exitValid, false: exitUnknown}[run.Outcome == reports.OutcomeValid]
-			if code, out, errOut := process(t, "check", filepath.Join(store, "soak", run.Dir)); code != want {
+			want := map[bool]int{true: e2e.ExitValid, false: e2e.ExitUnknown}[run.Outcome == reports.OutcomeValid]
+			if code, out, errOut := e2e.Rift(t, "check", filepath.Join(store, "soak", run.Dir)); code != want {
 				t.Errorf("rift check of run %d in %s: exit code %d, want %d\n%s%s", run.Number, archive, code, want, out, errOut)
 			}
 		}
 		want := fmt.Sprintf("%d of %d runs", record.Counts.Valid, len(record.Runs))
-		if code, out, errOut := process(t, "soak", "--resume", "--name", "soak", "--store", store); code != exitValid || !strings.Contains(out, want) {
+		if code, out, errOut := e2e.Rift(t, "soak", "--resume", "--name", "soak", "--store", store); code != e2e.ExitValid || !strings.Contains(out, want) {
 			t.Errorf("resume %s: exit code %d, want %q in\n%s%s", archive, code, want, out, errOut)
 		}
-	}
-}
-
-// riftIn runs rift in a directory, and checks its exit code and a part of its output.
-func riftIn(t *testing.T, dir string, code int, want string, args ...string) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), built.Program(t, "rift"), args...)
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out), want) {
-		t.Errorf("rift %s: %v; want exit code %d, and %q in\n%s", strings.Join(args, " "), err, code, want, out)
 	}
 }
 
@@ -118,7 +109,7 @@ func unpackFindings(t *testing.T, archive string) (dir string, record reports.So
 	if err := os.Rename(need.Unpack(t, archive), filepath.Join(dir, "store")); err != nil {
 		t.Fatal(err)
 	}
-	if err := json.Unmarshal([]byte(read(t, filepath.Join(dir, "store/night/soak.json"))), &record); err != nil || len(record.Failures) == 0 {
+	if err := json.Unmarshal([]byte(e2e.Read(t, filepath.Join(dir, "store/night/soak.json"))), &record); err != nil || len(record.Failures) == 0 {
 		t.Fatalf("%s: %d findings, %v", archive, len(record.Failures), err)
 	}
 	return dir, record
@@ -132,15 +123,15 @@ func TestReleasedFindings(t *testing.T) {
 		dir, record := unpackFindings(t, archive)
 		var known strings.Builder
 		for _, f := range record.Failures {
-			riftIn(t, dir, exitValid, fmt.Sprintf(`"id": %q`, f.ID), "report", "store/night", "--format", "findings")
-			riftIn(t, dir, exitInvalid, "INVALID", "check", filepath.Join("store/night", f.Dir))
-			riftIn(t, dir, exitInvalid, f.ID+" "+f.Title, "soak", "--resume", "--name", "night")
+			e2e.ExpectIn(t, dir, e2e.ExitValid, fmt.Sprintf(`"id": %q`, f.ID), "report", "store/night", "--format", "findings")
+			e2e.ExpectIn(t, dir, e2e.ExitInvalid, "INVALID", "check", filepath.Join("store/night", f.Dir))
+			e2e.ExpectIn(t, dir, e2e.ExitInvalid, f.ID+" "+f.Title, "soak", "--resume", "--name", "night")
 			fmt.Fprintln(&known, f.ID)
 		}
 		if err := os.WriteFile(filepath.Join(dir, "known.txt"), []byte(known.String()), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		riftIn(t, dir, exitValid, "[listed as known]", "soak", "--resume", "--name", "night", "--known", "known.txt")
+		e2e.ExpectIn(t, dir, e2e.ExitValid, "[listed as known]", "soak", "--resume", "--name", "night", "--known", "known.txt")
 	}
 }
 
@@ -159,8 +150,8 @@ func TestReleasedLedgers(t *testing.T) {
 			t.Errorf("%s: the ledger has %d of %s, %v", archive, len(ended), record.Counts, err)
 		}
 		for _, f := range record.Failures {
-			riftIn(t, dir, exitValid, fmt.Sprintf(`"id": %q`, f.ID), "report", "store/night", "--format", "findings")
-			riftIn(t, dir, exitInvalid, "INVALID", "check", filepath.Join("store/night", f.Dir))
+			e2e.ExpectIn(t, dir, e2e.ExitValid, fmt.Sprintf(`"id": %q`, f.ID), "report", "store/night", "--format", "findings")
+			e2e.ExpectIn(t, dir, e2e.ExitInvalid, "INVALID", "check", filepath.Join("store/night", f.Dir))
 		}
 	}
 }
@@ -175,8 +166,8 @@ func TestReleasedCommandSoaks(t *testing.T) {
 			t.Fatalf("%s has no findings: %v", archive, err)
 		}
 		for _, f := range record.Failures {
-			riftIn(t, dir, exitValid, fmt.Sprintf(`"id": %q`, f.ID), "report", "check", "--format", "findings")
-			riftIn(t, dir, exitInvalid, "INVALID", "check", filepath.Join("check", f.Dir))
+			e2e.ExpectIn(t, dir, e2e.ExitValid, fmt.Sprintf(`"id": %q`, f.ID), "report", "check", "--format", "findings")
+			e2e.ExpectIn(t, dir, e2e.ExitInvalid, "INVALID", "check", filepath.Join("check", f.Dir))
 		}
 	}
 }
@@ -190,10 +181,10 @@ func TestReleasedFindingsReplay(t *testing.T) {
 	for _, archive := range need.Released(t, "soak-own-store.tar.gz") {
 		dir, record := unpackFindings(t, archive)
 		for _, f := range record.Failures {
-			riftIn(t, dir, exitInvalid, "reproduced", "replay", filepath.Join("store/night", f.Dir))
+			e2e.ExpectIn(t, dir, e2e.ExitInvalid, "reproduced", "replay", filepath.Join("store/night", f.Dir))
 		}
 		runs := len(record.Runs) + 1
-		riftIn(t, dir, exitInvalid, record.Failures[0].ID, "soak", "--resume", "--name", "night", "--runs", fmt.Sprint(runs))
+		e2e.ExpectIn(t, dir, e2e.ExitInvalid, record.Failures[0].ID, "soak", "--resume", "--name", "night", "--runs", fmt.Sprint(runs))
 		if resumed, err := reports.ReadSoak(filepath.Join(dir, "store/night")); err != nil || len(resumed.Runs) != runs || resumed.Counts.Unmade > 0 {
 			t.Errorf("%s: after resuming, the record is %+v, %v", archive, resumed, err)
 		}
@@ -207,7 +198,7 @@ func TestReleasedRegressions(t *testing.T) {
 	need.Machine(t, native.Able(t.Context()))
 	need.Program(t, "/usr/bin/python3")
 	for _, archive := range need.Released(t, "regressions.tar.gz") {
-		riftIn(t, need.Unpack(t, archive), exitValid, "✓ regressions/lost-write.json", "regress", "regressions")
+		e2e.ExpectIn(t, need.Unpack(t, archive), e2e.ExitValid, "✓ regressions/lost-write.json", "regress", "regressions")
 	}
 }
 
@@ -220,7 +211,7 @@ func TestReleasedAPI(t *testing.T) {
 	}
 	for _, api := range need.Released(t, "api.go.txt") {
 		program := filepath.Join(t.TempDir(), "main.go")
-		if err := os.WriteFile(program, []byte(read(t, api)), 0o600); err != nil {
+		if err := os.WriteFile(program, []byte(e2e.Read(t, api)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		compile := exec.CommandContext(t.Context(), "go", append(args, program)...)

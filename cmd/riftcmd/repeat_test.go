@@ -14,6 +14,7 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
+	"rift/cmd/internal/e2e"
 	"rift/harness/history"
 	"rift/internal/search/trial/runspec"
 )
@@ -111,7 +112,7 @@ func contents(t *testing.T, path string) string {
 	if path == "" {
 		return ""
 	}
-	return read(t, path)
+	return e2e.Read(t, path)
 }
 
 // askedFor returns the spec for the flags, and the spec loaded from its run directory.

@@ -1,15 +1,13 @@
 package riftcmd
 
 import (
-	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"rift/cmd/internal/e2e"
 	"rift/harness/history"
-	"rift/harness/need"
 	"rift/reports"
 )
 
@@ -29,10 +27,10 @@ func judgedRun(t *testing.T) string {
 	if err := history.WriteJSON(filepath.Join(dir, history.TestFile), history.Test{Name: "register", System: "node", Workload: "register", Nodes: 3}); err != nil {
 		t.Fatal(err)
 	}
-	if code, _, errOut := rift(t, "report", dir); code != exitUsage || !strings.Contains(errOut, "has not been checked yet") {
+	if code, _, errOut := rift(t, "report", dir); code != e2e.ExitUsage || !strings.Contains(errOut, "has not been checked yet") {
 		t.Errorf("a report before the verdict: exit %d, %s", code, errOut)
 	}
-	if code, _, errOut := rift(t, "check", dir); code != exitInvalid {
+	if code, _, errOut := rift(t, "check", dir); code != e2e.ExitInvalid {
 		t.Fatalf("exit %d, %s", code, errOut)
 	}
 	return dir
@@ -53,11 +51,11 @@ func TestReportInEveryFormat(t *testing.T) {
 	}
 	for format, want := range wants {
 		code, out, errOut := rift(t, "report", dir, "--format", format)
-		if code != exitValid || !strings.Contains(out, want) || strings.Contains(out, "<img src=x>") && markup[format] {
+		if code != e2e.ExitValid || !strings.Contains(out, want) || strings.Contains(out, "<img src=x>") && markup[format] {
 			t.Errorf("%s: exit %d, %s\n%s", format, code, errOut, out)
 		}
 	}
-	if code, _, errOut := rift(t, "report", dir, "--format", "pdf"); code != exitUsage || !strings.Contains(errOut, `invalid --format "pdf"`) {
+	if code, _, errOut := rift(t, "report", dir, "--format", "pdf"); code != e2e.ExitUsage || !strings.Contains(errOut, `invalid --format "pdf"`) {
 		t.Errorf("exit %d, %s", code, errOut)
 	}
 }
@@ -67,38 +65,10 @@ func TestExportOfRuns(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "operations.csv")
 	code, _, errOut := rift(t, "export", dir, dir, "--format", "csv", "--out", out)
 	b, err := os.ReadFile(out)
-	if code != exitValid || err != nil || strings.Count(string(b), "\r\n") != 5 || !strings.HasPrefix(string(b), "run,index,") {
+	if code != e2e.ExitValid || err != nil || strings.Count(string(b), "\r\n") != 5 || !strings.HasPrefix(string(b), "run,index,") {
 		t.Errorf("exit %d, %s, %v\n%s", code, errOut, err, b)
 	}
-	if code, _, errOut := rift(t, "export", t.TempDir()); code != exitUsage || !strings.Contains(errOut, history.HistoryFile) {
+	if code, _, errOut := rift(t, "export", t.TempDir()); code != e2e.ExitUsage || !strings.Contains(errOut, history.HistoryFile) {
 		t.Errorf("exit %d, %s", code, errOut)
-	}
-}
-
-func TestAnIssueReplaysFromItsArchiveAlone(t *testing.T) {
-	need.Full(t)
-	store, here := t.TempDir(), t.TempDir()
-	if code, out, errOut := process(t, "sim", "--bug", "stale-read", "--seed", "2", "--time", "8s", "--store", store); code != exitInvalid {
-		t.Fatalf("exit %d\n%s\n%s", code, out, errOut)
-	}
-	run, issue := filepath.Join(store, "latest"), filepath.Join(here, "issue.md")
-	if err := errors.Join(os.Mkdir(filepath.Join(run, "stopped-1s"), 0o755), os.WriteFile(filepath.Join(run, "stopped-1s", "core"), nil, 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	if code, _, errOut := process(t, "report", run, "--format", "issue", "--out", issue); code != exitValid || !strings.Contains(errOut, "rift-2.tar.gz") {
-		t.Fatalf("exit %d, %s", code, errOut)
-	}
-	text, err := os.ReadFile(issue)
-	for _, want := range []string{"> GET /v1/kv/", "< 200 OK", "-raddr", "tar xzf rift-2.tar.gz\nrift replay rift-2 "} {
-		if err != nil || !strings.Contains(string(text), want) {
-			t.Errorf("%v: the issue lacks %q:\n%s", err, want, text)
-		}
-	}
-	unpacked, err := exec.Command("tar", "-C", here, "-xvzf", filepath.Join(here, "rift-2.tar.gz")).CombinedOutput()
-	if err = errors.Join(err, os.RemoveAll(store)); err != nil || strings.Contains(string(unpacked), "core") {
-		t.Fatalf("%v\n%s", err, unpacked)
-	}
-	if code, out, errOut := process(t, "replay", filepath.Join(here, "rift-2"), "--store", store); code != exitInvalid || !strings.Contains(out, "byte-identical") {
-		t.Errorf("exit %d\n%s\n%s", code, out, errOut)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
+	"rift/cmd/internal/e2e"
 	"rift/harness"
 	"rift/harness/built"
 	"rift/harness/history"
@@ -19,19 +20,10 @@ import (
 	"rift/internal/search/trial/runspec"
 )
 
-// The documented exit codes.
-const (
-	exitValid   = 0
-	exitInvalid = 1
-	exitUnknown = 2
-	exitFailed  = 3
-	exitUsage   = 64
-)
-
 // rift runs a command line in this process.
 func rift(t *testing.T, args ...string) (code int, out, errOut string) {
 	t.Helper()
-	var o, e trigger // progress and warnings are written concurrently
+	var o, e e2e.Trigger // progress and warnings are written concurrently
 	code = root.Run(t.Context(), args, &o, &e)
 	return code, o.String(), e.String()
 }
@@ -78,8 +70,8 @@ func TestBadUsageNamesTheFieldAndWhatIsAllowed(t *testing.T) {
 		"plan --workload set --nemesis clock:": "invalid clock target",
 	} {
 		code, _, errOut := rift(t, strings.Fields(args)...)
-		if code != exitUsage || !strings.Contains(errOut, mention) {
-			t.Errorf("rift %s: exit %d, %q; want exit %d and %q", args, code, errOut, exitUsage, mention)
+		if code != e2e.ExitUsage || !strings.Contains(errOut, mention) {
+			t.Errorf("rift %s: exit %d, %q; want exit %d and %q", args, code, errOut, e2e.ExitUsage, mention)
 		}
 	}
 }
@@ -100,11 +92,11 @@ func TestAPlansErrorsNameLineFieldAndTheNearestName(t *testing.T) {
 			t.Fatal(err)
 		}
 		code, _, errOut := rift(t, "run", "--plan", path)
-		if code != exitUsage || !strings.Contains(errOut, mention) {
-			t.Errorf("%q: exit %d, %q; want exit %d and %q", text, code, errOut, exitUsage, mention)
+		if code != e2e.ExitUsage || !strings.Contains(errOut, mention) {
+			t.Errorf("%q: exit %d, %q; want exit %d and %q", text, code, errOut, e2e.ExitUsage, mention)
 		}
 	}
-	if code, _, errOut := rift(t, "run", "--plan", filepath.Join(repository, "docs/guides/plans.md"), "--swarm"); code != exitUsage || !strings.Contains(errOut, "cannot be used together") {
+	if code, _, errOut := rift(t, "run", "--plan", filepath.Join(repository, "docs/guides/plans.md"), "--swarm"); code != e2e.ExitUsage || !strings.Contains(errOut, "cannot be used together") {
 		t.Errorf("a plan and a swarm: exit %d, %q", code, errOut)
 	}
 }
@@ -135,8 +127,8 @@ func TestAStoreThatCannotBeWrittenIsSaid(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	code, _, errOut := process(t, "run", "--time", "1s", "--store", filepath.Join(file, "store")) // without root, a child reports it
-	if code != exitFailed || !strings.Contains(errOut, "--store") {
+	code, _, errOut := e2e.Rift(t, "run", "--time", "1s", "--store", filepath.Join(file, "store")) // without root, a child reports it
+	if code != e2e.ExitFailed || !strings.Contains(errOut, "--store") {
 		t.Errorf("exit %d, %q", code, errOut)
 	}
 }
@@ -163,18 +155,18 @@ func TestTheSameSeedGivesTheSamePlan(t *testing.T) {
 
 // TestTheWholePath runs a short test on real nodes, first without and then with a planted bug.
 func TestTheWholePath(t *testing.T) {
-	needCluster(t)
+	e2e.NeedCluster(t)
 	bin, store := built.Program(t, "node"), t.TempDir()
 	code, out, errOut := rift(t, "run", "--time", "8s", "--seed", "1", "--plan", mildPlan(t), "--bin", bin, "--store", store)
-	checkKept(t, code, out, errOut)
+	e2e.CheckKept(t, code, out, errOut)
 	checkRunFiles(t, filepath.Join(store, "latest"))
 	code, out, errOut = rift(t, "run", "--time", "6s", "--seed", "1", "--bug", "stale-read", "--bin", bin, "--store", store)
-	if code != exitInvalid || !strings.Contains(out, "INVALID") {
+	if code != e2e.ExitInvalid || !strings.Contains(out, "INVALID") {
 		t.Fatalf("stale reads: exit %d\n%s\n%s", code, out, errOut)
 	}
 	latest := filepath.Join(store, "latest")
-	before := read(t, filepath.Join(latest, history.ResultsFile))
-	if code, _, _ := rift(t, "check", latest); code != exitInvalid || read(t, filepath.Join(latest, history.ResultsFile)) != before {
+	before := e2e.Read(t, filepath.Join(latest, history.ResultsFile))
+	if code, _, _ := rift(t, "check", latest); code != e2e.ExitInvalid || e2e.Read(t, filepath.Join(latest, history.ResultsFile)) != before {
 		t.Errorf("judged again, the run came out with exit %d, or with other results", code)
 	}
 	truncate(t, filepath.Join(latest, history.HistoryFile))
@@ -185,12 +177,12 @@ func TestTheWholePath(t *testing.T) {
 
 func TestAnInterruptedRunIsJudgedAndCleanedUp(t *testing.T) {
 	need.Full(t)
-	needCluster(t)
+	e2e.NeedCluster(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	out := &trigger{on: "main ", then: interrupt}
+	out := &e2e.Trigger{On: "main ", Then: interrupt}
 	code := root.Run(ctx, []string{"run", "--time", "60s", "--seed", "1", "--nemesis", "kill,partition", "--bin", built.Program(t, "node"), "--store", t.TempDir()}, out, out)
-	if code != exitUnknown || !strings.Contains(out.String(), "interrupted") {
+	if code != e2e.ExitUnknown || !strings.Contains(out.String(), "interrupted") {
 		t.Errorf("exit %d\n%s", code, out.String())
 	}
 	_, tag, _ := strings.Cut(out.String(), "tag ")

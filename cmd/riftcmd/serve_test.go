@@ -11,6 +11,7 @@ import (
 
 	"rift/cmd/internal/command/resultcmd"
 	"rift/cmd/internal/command/root"
+	"rift/cmd/internal/e2e"
 )
 
 func TestServeAnswersUntilItIsStopped(t *testing.T) {
@@ -47,7 +48,7 @@ func TestServeAnswersUntilItIsStopped(t *testing.T) {
 	stop()
 	select {
 	case got := <-code:
-		if got != exitValid {
+		if got != e2e.ExitValid {
 			t.Errorf("a server that was stopped exits with %d", got)
 		}
 	case <-time.After(30 * time.Second):
@@ -66,16 +67,16 @@ func TestOtherMachinesNeedAToken(t *testing.T) {
 
 func TestServeNamesWhatIsWrongWithItsArguments(t *testing.T) {
 	for args, mention := range map[string]string{
-		"--listen 7070":                        `invalid --listen "7070": must be an address and a port`,
-		"--store " + file(t, "a-file", "text"): "must be a directory, not a file",
-		"store":                                `unexpected argument "store"`,
+		"--listen 7070": `invalid --listen "7070": must be an address and a port`,
+		"--store " + e2e.File(t, "a-file", "text"): "must be a directory, not a file",
+		"store": `unexpected argument "store"`,
 	} {
-		if code, _, errOut := rift(t, append([]string{"serve"}, strings.Fields(args)...)...); code != exitUsage || !strings.Contains(errOut, mention) {
+		if code, _, errOut := rift(t, append([]string{"serve"}, strings.Fields(args)...)...); code != e2e.ExitUsage || !strings.Contains(errOut, mention) {
 			t.Errorf("serve %s: exit %d, %s", args, code, errOut)
 		}
 	}
 	t.Setenv("RIFT_TOKEN", "short")
-	if code, _, errOut := rift(t, "serve"); code != exitUsage || !strings.Contains(errOut, "must have at least 16 characters, but has 5") {
+	if code, _, errOut := rift(t, "serve"); code != e2e.ExitUsage || !strings.Contains(errOut, "must have at least 16 characters, but has 5") {
 		t.Errorf("a short token: exit %d, %s", code, errOut)
 	}
 }

@@ -50,7 +50,11 @@ func Dir(t testing.TB) string {
 // Program returns the path of one of the programs.
 func Program(t testing.TB, name string) string {
 	t.Helper()
-	return filepath.Join(Dir(t), name)
+	path := filepath.Join(Dir(t), name)
+	if name == "rift" { // few test binaries contain all of its code
+		_, _ = os.Stat(path) // so that go test does not reuse a result for an earlier build
+	}
+	return path
 }
 
 // Inherited returns the environment entry that lets a child process find the same directory.

@@ -27,12 +27,16 @@ changes: rift ## measure --base and bisecting on generated Git histories
 	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/changes -all
 
 ids: rift ## measure how well the IDs of findings tell ten bugs of one store apart
-	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 2h -v -run TestTenBugs ./cmd/riftcmd -ids
+	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 2h -v -run TestTenBugs $(E2E)/soaks -ids
 
-fuzz: ## fuzz every parser for FUZZ_TIME (20s)
-	@set -e; for pkg in $$($(GO) list ./...); do \
-	  for f in $$($(GO) test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
-	    echo "$$pkg $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZ_TIME) $$pkg; done; done
+# Go fuzzes one target at a time. The source is searched for them, since `go test -list` would link the tests of every package.
+# By default, Go would spend a whole minute on minimizing the first large input that reaches new code.
+fuzz: ## fuzz every parser for FUZZ_TIME (20s), on CORES cores
+	@failed=; for found in $$(grep -roE --include='*_test.go' --exclude-dir={bin,testdata} '^func Fuzz\w+' . | sed 's/func //' | sort); do \
+	  package=$${found%/*} target=$${found#*:}; echo "$$package $$target"; \
+	  $(GO) test -vet=off -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZ_TIME) -fuzzminimizetime 1s -parallel $(CORES) $$package || \
+	    failed="$$failed $$package:$$target"; \
+	  done; [ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
 
 coverage: ## measure the share of the node's statements that a night's soak reaches: docs/node/testing.md
 	$(GO) build -cover -covermode=atomic -coverpkg=./node/...,./cmd/internal/dev/coverage/rift \
@@ -58,13 +62,13 @@ cost: rift $(EARLIER:%=$(BIN)/rift-%) ## measure what a trial costs, beside the 
 	$(GO) run ./cmd/internal/dev/cost $(COST_FLAGS) $(RIFT) $(EARLIER:%=$(BIN)/rift-%)
 
 races: rift ## search for ten textbook races each in Python and Java, and test their correct twins
-	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v -run TestTextbookRaces ./cmd/riftcmd -all-races
+	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v -run TestTextbookRaces $(E2E)/commands -all-races
 
 mistakes: rift ## check that crash states reveal each of 16 planted mistakes in a store's use of its files
-	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v -parallel $(CORES) -run TestCrashMistakesAreFound ./cmd/riftcmd -mistakes
+	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v -parallel $(CORES) -run TestCrashMistakesAreFound $(E2E)/soaks -mistakes
 
 fixes: rift ## check that `rift replay` and `rift regress` tell right fixes from wrong ones (20 CPU minutes)
-	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v -run TestEveryFix ./cmd/riftcmd -fixes
+	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v -run TestEveryFix $(E2E)/failures -fixes
 
 isolation: ## compare the checker of transactions with brute force, also for the longer histories
 	$(GO) test -vet=off -count=1 -timeout 0 ./checker/txn -long
@@ -133,7 +137,7 @@ proto: ## regenerate the code of the node's gRPC API (needs protoc: apt install 
 	$(GO) tool gofumpt -w node/rpc/*.go
 
 kills: build ## kill rift KILLS times at random moments (100), and show that the sweep leaves the machine as it was
-	RIFT_FULL=1 RIFT_KILLS=$(KILLS) RIFT_KILLS_SEED=$(KILLS_SEED) RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 60m -v -run 'TestAKilledRun' ./cmd/riftcmd
+	RIFT_FULL=1 RIFT_KILLS=$(KILLS) RIFT_KILLS_SEED=$(KILLS_SEED) RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 60m -v -run 'TestAKilledRun' $(E2E)/nodes
 
 # Some machines are namespaces of this one, each with its own container engine. The others are emulated, and kept in the user's cache.
 machines: build ## try Rift on typical setups and on emulated machines (MACHINES, default all), and print a table

@@ -8,7 +8,7 @@ TEST_JOBS    ?= $(shell expr $(CORES) + $(if $(FULL),1,4))
 PARALLEL      = $(shell expr $(CORES) + $(if $(FULL),0,2))
 
 # Packages whose tests take longest. They start first, so that none is left to run alone at the end.
-SLOW_TESTS := ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./internal/gitsync
+SLOW_TESTS := $(E2E)/... ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./internal/gitsync
 
 # Packages that `test` does not even link: those whose tests are all long, the tools that measure Rift itself, and the optional
 # features of the reference node, which is complete.

@@ -39,14 +39,14 @@ http:
 var (
 	goRace = failure{
 		name:  "go",
-		build: `go build -o "$1" cmd/riftcmd/testdata/races/store.go`,
+		build: `go build -o "$1" cmd/internal/e2e/simulation/testdata/races/store.go`,
 		file:  httpStore + "  cas: {post: /$KEY, body: $OLD $NEW}\nrun: [gap]\n",
 		flags: "--workload register --concurrency 8 --rate 500 --clump 20ms --time 1s",
 		race:  true,
 	}
 	cStore = failure{
 		name:  "c",
-		build: `cc -O1 -o "$1" cmd/riftcmd/testdata/crashes/store.c`,
+		build: `cc -O1 -o "$1" cmd/internal/e2e/testdata/crashes/store.c`,
 		file:  httpStore + "run: [$DATA, log, sync-first]\n",
 		flags: "--workload durability --nemesis power --time 3s",
 	}

@@ -1,0 +1,99 @@
+package failures
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"rift/cmd/internal/e2e"
+	"rift/harness/history"
+	"rift/harness/need"
+)
+
+func TestAReplayTestsAFix(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := e2e.CrashStore(t, "log", "sync-first")
+	dir := lostWrite(t, file)
+	store, fixed := filepath.Dir(filepath.Dir(dir)), filepath.Join(filepath.Dir(file), "fixed")
+	e2e.Rebuild(t, fixed, "return strstr(mistake, name) != NULL;", "return 0;")
+	here, _ := os.Getwd()
+	relative, err := filepath.Rel(here, fixed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e2e.Expect(t, e2e.ExitValid, "✓ FIXED", "replay", dir, "--bin", relative, "--store", store, "--times", "7")
+	if latest, _ := filepath.EvalSymlinks(filepath.Join(store, "latest")); latest != dir {
+		t.Errorf("the latest run is %s, want %s", latest, dir)
+	}
+	if _, err := os.Stat(filepath.Join(dir, history.ReplaysFile)); err == nil {
+		t.Error("the replay of the fix counts as one of the run")
+	}
+}
+
+// lostWrite returns a short run in which a store that syncs too early loses its last write.
+func lostWrite(t *testing.T, file string) (dir string) {
+	t.Helper()
+	return e2e.SimulatePlan(t, e2e.ExitInvalid, "at 300ms power one loss=all for 20ms\n", file, "-w", "durability", "--time", "500ms", "--rate", "50", "-c", "1", "--holds", "none")
+}
+
+func TestALogLineNeitherFixesABugNorChangesTheHistory(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := e2e.CrashStore(t, "log", "sync-first")
+	dir := lostWrite(t, file)
+	store, program := t.TempDir(), filepath.Join(filepath.Dir(file), "kv")
+	e2e.Rebuild(t, program, "records++;", `fprintf(stderr, "appended record %d\n", records++);`)
+	e2e.Expect(t, e2e.ExitInvalid, "has changed since the run, and this replay ran the old version", "replay", dir, "--store", t.TempDir())
+	e2e.Expect(t, e2e.ExitInvalid, "NOT FIXED", "replay", dir, "--bin", program, "--store", store)
+	replays, _ := filepath.Glob(filepath.Join(store, "replay", "*"))
+	if len(replays) != 1 || !strings.Contains(e2e.Read(t, filepath.Join(replays[0], "nodes/n1.log")), "appended record 1") {
+		t.Fatalf("the replays %q lack the new line", replays)
+	}
+	if e2e.Read(t, filepath.Join(replays[0], history.HistoryFile)) != e2e.Read(t, filepath.Join(dir, history.HistoryFile)) {
+		t.Error("the log line has changed the history")
+	}
+}
+
+// TestAFailureBecomesATestThatSurvivesRebuilds fixes the bug in the system file, and runs the
+// commands that Rift prints.
+func TestAFailureBecomesATestThatSurvivesRebuilds(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := e2e.CrashStore(t, "log", "sync-first")
+	p := project{t: t, dir: filepath.Dir(file), run: lostWrite(t, file)}
+	p.expect(e2e.ExitValid, "The case expects this violation", "adopt", p.run)
+	p.write("kv.yaml", strings.Replace(e2e.Read(t, file), "sync-first", "none", 1))
+	adopt := printedArgs(t, p.expect(e2e.ExitValid, "✓ FIXED", "replay", p.run, "--system", "kv.yaml", "--times", "10"), "adopt")
+	regress := printedArgs(t, p.expect(e2e.ExitValid, "the one that `rift replay` has confirmed", adopt...), "regress")
+	p.expect(e2e.ExitValid, "tries with other timing", regress...)
+	p.write("kv.yaml", strings.Replace(e2e.Read(t, file), "none", "sync-first", 1))
+	e2e.Rebuild(t, filepath.Join(p.dir, "kv"), "records++;", "records++, usleep(700);")
+	p.expect(e2e.ExitInvalid, "expected no violation", regress...)
+	p.expect(e2e.ExitFailed, "expected no violation", adopt...)
+}
+
+// TestABugThatHasOnlyMovedIsNotFixed has a store that empties its log before it has a new one. The
+// change creates a file earlier, so that the fault at that call comes before the damage.
+func TestABugThatHasOnlyMovedIsNotFixed(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := e2e.CrashStore(t, "log", "empty-log-first")
+	const plan = "at 0s before create:next.tmp during serving kill one for 20ms\n"
+	dir := e2e.SimulatePlan(t, e2e.ExitInvalid, plan, file, "-w", "durability", "--time", "3s", "--rate", "100", "-c", "4")
+	moved := filepath.Join(filepath.Dir(file), "moved")
+	e2e.Rebuild(t, moved, "static void roll(void) {", `static void roll(void) { close(open_file("next.tmp", O_CREAT));`)
+	e2e.Expect(t, e2e.ExitInvalid, "The new build fails with the kill fault", "replay", dir, "--bin", moved, "--store", t.TempDir())
+}
+
+func TestAStoreThatDoesNotStartLeavesReports(t *testing.T) {
+	t.Parallel()
+	file, store := e2e.TutorialStore(t, "import sys\n", `import sys; sys.exit("::error::\x1b[31m no config")`+"\n"), t.TempDir()
+	e2e.Expect(t, e2e.ExitFailed, `:\x3aerror::\x1b[31m no config`, "sim", file, "--store", store)
+	latest := filepath.Join(store, "latest")
+	e2e.Expect(t, e2e.ExitValid, "no config", "report", latest, "--format", "markdown")
+	if junit := e2e.Read(t, filepath.Join(latest, "junit.xml")); !strings.Contains(junit, "set-up") {
+		t.Errorf("junit.xml does not mention the set-up:\n%s", junit)
+	}
+}
