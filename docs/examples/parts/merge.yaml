@@ -11,7 +11,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 65534, fsGroup: 65534, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: merge
-          image: rift:dev
+          image: rift-soak:dev
           args: [merge, store]
           workingDir: /data
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}

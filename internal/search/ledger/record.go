@@ -67,7 +67,7 @@ type Soak struct {
 	// Resumed counts how often the soak was resumed.
 	Resumed int             `json:"resumed"`
 	State   State           `json:"state"`
-	Verdict checker.Verdict `json:"verdict"` // see docs/guides/soak.md
+	Verdict checker.Verdict `json:"verdict"` // see docs/reference/soaks.md
 	Reason  string          `json:"reason"`  // why, in a sentence
 	Counts  Counts          `json:"counts"`
 	// Shrinking is the cost of shrinking failures, measured like that of a [Run].

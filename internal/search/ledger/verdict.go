@@ -49,6 +49,7 @@ func Shortfall(s *Soak) string {
 		{undecided == "", undecided},
 		{unguarded == "", unguarded},
 		{checked >= c.Unknown, fmt.Sprintf("Only %d of %s had a verdict; at least half must.", checked, plural.Count(checked+c.Unknown, "run")) + s.mainCause()},
+		{s.State != Stopped || s.Flags["part"] == "", "The part was stopped before its end, so the merge needs it to be resumed."},
 		{!LacksParts(s), fmt.Sprintf("The %s was %s.", s.kind(), cmp.Or(s.Merged, new(Merged)))},
 		{len(s.Untried()) == 0 || s.Flags["part"] != "", s.whyUntried()}, // what one part lacks, another may have
 	} {

@@ -38,6 +38,8 @@ func (s *Subject) checklistWeight() int {
 type target struct {
 	cell guarantee.Cell
 	item guarantee.Item
+	// others means that the cell is in the share of another part of the soak.
+	others bool
 }
 
 // weakerModel stands for the workloads that let a violated cell name a model that holds.
@@ -61,15 +63,17 @@ func (t target) rank() int {
 	return 1
 }
 
-// targets returns the items that short runs can do, those with the fewest attempts first.
+// targets returns the items that short runs can do, those with the fewest attempts first. The parts
+// of a soak divide the cells. Each turns to the others' cells only when its own need no more runs.
 func (s *Subject) targets(opening bool) (all []target) {
-	for _, c := range s.record.Guarantees {
+	for i, c := range s.record.Guarantees {
+		others := !s.part.Has(i + 1)
 		if c.Guarantee == guarantee.Freshness && c.Faults == faultclass.None && c.Result == guarantee.Violated && c.Strongest == "" {
-			all = append(all, target{c, guarantee.Item{Test: weakerModel}}) // no opening run does that
+			all = append(all, target{c, guarantee.Item{Test: weakerModel}, others}) // no opening run does that
 		}
 		for _, item := range c.Checklist.Missing {
 			if c.Open() && !opening && !slices.Contains([]guarantee.Test{guarantee.Milder, guarantee.FindPoints, guarantee.Point, guarantee.OtherParts, guarantee.Hit}, item.Test) {
-				all = append(all, target{c, item})
+				all = append(all, target{c, item, others})
 			}
 		}
 	}
@@ -80,7 +84,7 @@ func (s *Subject) targets(opening bool) (all []target) {
 	slices.SortStableFunc(all, func(a, b target) int {
 		return cmp.Or(s.aimed[a.key()]-s.aimed[b.key()], a.rank()-b.rank())
 	})
-	return all
+	return slices.Concat(lists.Filter(all, func(t target) bool { return !t.others }), lists.Filter(all, func(t target) bool { return t.others }))
 }
 
 // checklists returns the source of a run for a checklist. Such runs take turns with those that test
@@ -121,7 +125,7 @@ func (s *Subject) aimAt(t target) pick.Aim {
 	a := pick.Aim{Group: nemesis.EachFault, Attempts: s.aimed[t.key()]}
 	wanted := func(test guarantee.Test) (names []string) {
 		for _, item := range append([]guarantee.Item{t.item}, t.cell.Checklist.Missing...) {
-			if item.Test == test && (item == t.item || a.Attempts+s.aimed[target{t.cell, item}.key()] == 0) {
+			if item.Test == test && (item == t.item || a.Attempts+s.aimed[target{cell: t.cell, item: item}.key()] == 0) {
 				names = lists.AddOnce(names, item.Of)
 			}
 		}

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"rift/harness/need"
+	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/soak"
+	"rift/internal/search/soak/part"
 	"rift/nemesis"
 )
 
@@ -44,6 +46,31 @@ func TestEachItemOfAChecklistGetsARunWithItsClass(t *testing.T) {
 				(item.Test == guarantee.Fault || item.Test == guarantee.CrashDuring) && !slices.Contains(run.Faults, item.Of):
 				t.Errorf("%s lacks %s, and gets %s with %v: %v", target.style(), item, run.Test.Workload, run.Faults, err)
 			}
+		}
+	}
+}
+
+func TestPartsDivideTheChecklists(t *testing.T) {
+	series := simulatedFile(t, replicated)
+	keysOf := func(p part.Part) []string {
+		s, record := New(series, io.Discard), &ledger.Soak{Turns: make(map[string]int), Flags: map[string]string{"part": p.String()}}
+		if _, err := s.Begin(&soak.Soak{Record: record, Part: p}); err != nil {
+			t.Fatal(err)
+		}
+		record.Sum()
+		return lists.Map(s.targets(false), target.key)
+	}
+	whole, taken := keysOf(part.Part{}), make(map[string]int)
+	for index := 1; index <= 3; index++ {
+		keys := keysOf(part.Part{Index: index, Count: 3})
+		if !slices.Equal(slices.Sorted(slices.Values(keys)), slices.Sorted(slices.Values(whole))) {
+			t.Errorf("part %d has %d items, but must be able to do all %d", index, len(keys), len(whole))
+		}
+		for _, key := range keys[:len(keys)/6] {
+			if other := taken[key]; other != 0 {
+				t.Fatalf("parts %d and %d both begin with %s", other, index, key)
+			}
+			taken[key] = index
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"rift/cmd/internal/e2e"
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
@@ -19,7 +20,7 @@ func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == "operator" {
 		operate()
 	}
-	os.Exit(built.Main(m))
+	os.Exit(e2e.Main(m))
 }
 
 // lab is a namespace of the cluster that `make kubernetes-test` has started.

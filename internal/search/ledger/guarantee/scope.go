@@ -1,6 +1,7 @@
 package guarantee
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -60,6 +61,26 @@ type Workload struct {
 	Name    string          `json:"name"`
 	Feature history.Feature `json:"feature"`
 	Tests   []Name          `json:"tests,omitempty"`
+}
+
+// JoinScopes returns the scope of a soak from those of two of its parts, either of which may be
+// nil. An item has been tried if either part has tried it, and the nodes write files if either part
+// has seen them do so.
+func JoinScopes(a, b *Scope) *Scope {
+	if a == nil || b == nil {
+		return cmp.Or(a, b)
+	}
+	if a.Stateless && !b.Stateless {
+		a, b = b, a
+	}
+	joined := *a
+	joined.Hits = make(map[string]bool)
+	for _, hits := range []map[string]bool{a.Hits, b.Hits} {
+		for name, tried := range hits {
+			joined.Hits[name] = joined.Hits[name] || tried
+		}
+	}
+	return &joined
 }
 
 func (s Scope) isCommand() bool { return s.Nodes == 0 }

@@ -14,6 +14,7 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/history/crashstate"
 	"rift/internal/history/faultclass"
+	"rift/internal/history/replication"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/soak/part"
@@ -59,6 +60,9 @@ func (m *merger) merge(ctx context.Context) (checker.Verdict, error) {
 		for _, r := range s.soak.Runs {
 			if r.Dir != "" {
 				r.Dir = filepath.Join(s.dir, filepath.Base(r.Dir))
+			}
+			if r.Build != s.soak.Build.Digest { // only its failures still count
+				r.Evidence, r.Replication = guarantee.Evidence{}, replication.Summary{}
 			}
 			if outcomeRank[r.Outcome] > outcomeRank[runs[r.Number].Outcome] {
 				runs[r.Number] = r
@@ -113,6 +117,7 @@ func (m *merger) soakRecord() *ledger.Soak {
 	all.Behaviours, all.Faults, all.Situations, all.Avoided, all.Enumeration = nil, nil, nil, nil, crashstate.Enumeration{}
 	all.Flags, all.Requests = maps.Clone(all.Flags), nil
 	all.Ledger, all.Required, all.Shown, all.Sighted, all.Turns, all.Omitted = 0, nil, nil, nil, nil, ledger.Omitted{}
+	all.Build.Inherited = 0
 	delete(all.Flags, "part")
 	for i, s := range m.sources {
 		if i == 0 || s.part != m.sources[i-1].part {
@@ -120,6 +125,7 @@ func (m *merger) soakRecord() *ledger.Soak {
 			all.Worked += s.soak.Worked
 			all.Shrinking += s.soak.Shrinking
 			all.Resumed += s.soak.Resumed
+			all.Build.Inherited += s.soak.Build.Inherited
 			if c := s.soak.Command; i > 0 && c != nil && all.Command != nil {
 				all.Command.Skipped += c.Skipped
 				for class, l := range c.Checklists {
