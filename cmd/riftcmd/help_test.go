@@ -11,6 +11,7 @@ import (
 
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/command/root"
+	"rift/cmd/internal/e2e"
 	"rift/internal/base/cli/terminal"
 )
 
@@ -20,7 +21,7 @@ func TestEveryCommandHasHelpWithExamples(t *testing.T) {
 			continue
 		}
 		code, out, _ := rift(t, c.Name(), "--help")
-		if code != exitValid || !strings.Contains(out, "Examples:") {
+		if code != e2e.ExitValid || !strings.Contains(out, "Examples:") {
 			t.Errorf("rift %s --help: exit %d, no examples:\n%s", c.Name(), code, out)
 		}
 	}
@@ -30,7 +31,7 @@ func TestTheMainHelpIsShortAndTheFullOneHasEveryCommand(t *testing.T) {
 	_, short, _ := rift(t, "help")
 	_, all, _ := rift(t, "help", "--all")
 	described := regexp.MustCompile(`(?m)^  [a-z]+   +[A-Z]`)
-	if n := len(described.FindAllString(short, -1)); n == 0 || n > 12 || strings.Contains(short, "  bugs") {
+	if n := len(described.FindAllString(short, -1)); n == 0 || n > 7 || strings.Contains(short, "  bugs") {
 		t.Errorf("the main help describes %d commands:\n%s", n, short)
 	}
 	for _, c := range root.New(&command.App{}).Commands() {

@@ -16,22 +16,23 @@ import (
 // A section is a heading in the help, with the names of the commands or flags below it.
 type section struct{ title, names string }
 
-// sections are those of `rift help --all`. The main help has the first mainSections, and only names
-// the commands of the next one.
+// sections are those of `rift help --all`. The main help has only the first mainSections.
 var sections = []section{
 	{"Find bugs", "init soak run sim"},
-	{"Understand and fix them", "report shrink replay adopt regress serve"},
-	{"Look things up", "list doctor"},
-	{"Less often needed", "client bisect check plan merge export convert schema sweep agent image version completion help"},
+	{"Look into a result, or this machine", "replay report doctor"},
+	{"Work on a failure", "shrink adopt regress bisect"},
+	{"Look things up", "list client plan schema version help"},
+	{"Work with results", "serve check merge export convert"},
+	{"Set up and clean up", "sweep agent image completion"},
 	{"Test Rift itself", "node bugs bench"},
 }
 
-const mainSections = 3
+const mainSections = 2
 
 // commonFlags has the flags that most users of a command need, for the commands whose whole help
 // does not fit a screen.
 var commonFlags = map[string]string{
-	"soak":    "time base cluster known resume",
+	"soak":    "time seed nemesis known cluster resume",
 	"run":     "workload nemesis time seed cluster",
 	"sim":     "workload nemesis time seed seeds",
 	"plan":    "nemesis time seed json",
@@ -52,7 +53,7 @@ var flagSections = []section{
 	{"Faults", "nemesis plan swarm crash-states keep-quorum pace disk durable-after liveness"},
 	{"Guarantees", "consistency-model model-arg"},
 	{"Simulation", "engine schedule holds from stop-at debug branches"},
-	{"Many runs", "runs seed seeds trials jobs part keep-going give-up"},
+	{"Many runs", "runs seed seeds trials jobs part keep-going give-up base"},
 	{"Other machines", "cluster hosts namespace context image trust"},
 	{"Results", "name store keep keep-all disk-budget"},
 }
@@ -96,23 +97,19 @@ func arrangeHelp(root *cobra.Command) {
 
 func writeCommands(b *strings.Builder, root *cobra.Command, all bool) {
 	fmt.Fprintf(b, "Examples:\n%s\n", root.Example)
-	for i, s := range sections {
-		switch {
-		case all || i < mainSections:
-			fmt.Fprintf(b, "\n%s:\n", s.title)
-			for name := range strings.FieldsSeq(s.names) {
-				if c, _, err := root.Find([]string{name}); err == nil && c != root {
-					fmt.Fprintf(b, "  %-11s %s\n", name, c.Short)
-				}
-			}
-		case i == mainSections:
-			fmt.Fprintf(b, "\n%s:\n", s.title)
-			for names := range slices.Chunk(strings.Fields(s.names), 8) {
-				fmt.Fprintf(b, "  %s\n", strings.Join(names, "  "))
+	shown := sections
+	if !all {
+		shown = sections[:mainSections]
+	}
+	for _, s := range shown {
+		fmt.Fprintf(b, "\n%s:\n", s.title)
+		for name := range strings.FieldsSeq(s.names) {
+			if c, _, err := root.Find([]string{name}); err == nil && c != root {
+				fmt.Fprintf(b, "  %-11s %s\n", name, c.Short)
 			}
 		}
 	}
-	fmt.Fprintf(b, "\n'rift help COMMAND' describes a command, and 'rift help --%s' lists them all.\n", allFlag)
+	fmt.Fprintf(b, "\n'rift help COMMAND' describes a command, and 'rift help --%s' lists the others.\n", allFlag)
 }
 
 // writeBriefly writes the help of a command that fits a screen: the first paragraph, the first

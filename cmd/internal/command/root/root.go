@@ -56,24 +56,16 @@ With the included Raft store, in Rift's source directory:
   xdg-open store/latest/report.html  read the last run's report
   make chaos CHAOS_SEED=42           reproduce a failure from its seed
 
-From your own store to a confirmed fix:
-  rift init                          describe the store in a system file
-  rift soak kv.yaml                  find bugs, each with its cause
-  rift replay DIR --bin ./fixed      find out whether a new build fixes one
-  rift adopt DIR                     keep it as a regression test
-
-For a plain command:
-  rift soak -- go test ./...         find flaky tests
-
 Exit codes:
   0   valid: no violation was found
   1   invalid: a violation was found
   2   unknown: the run was inconclusive
   3   the test could not be run
   64  usage error`,
-		Example: `  rift soak kv.yaml --time 10m
-  rift sim --bug stale-read --seed 2
-  rift report store/latest`,
+		Example: `  rift init
+  rift soak kv.yaml --time 10m
+  rift replay store/latest --bin ./fixed
+  rift soak -- go test ./...`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Args: func(c *cobra.Command, args []string) error {

@@ -111,8 +111,8 @@ Exit codes:
 		Example: `  rift soak kv.yaml
   rift soak kv.yaml --time 8h --known known.txt
   rift soak -- go test ./...
-  rift soak --check './tool verify' -- ./tool import data.csv
   rift soak kv.yaml --time 3m --base ../main/kv.yaml
+  rift soak --check './tool verify' -- ./tool import data.csv
   rift soak --resume
   rift soak --time 30m --run-time 25s --rate 150 --workloads register,set,bank --seed 7
   rift soak --runs 100 --system etcd --nemesis kill,partition,power
