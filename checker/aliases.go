@@ -335,7 +335,7 @@ type Revisions = objects.Revisions
 
 // Changes checks that all responses of a versioned store agree on one log of puts and deletions,
 // that its watches are ordered, unique, reliable, atomic, resumable and bookmarkable, and that keys
-// end exactly with their leases. docs/guides/streams.md defines the operations. Its field is:
+// end exactly with their leases. docs/reference/streams.md defines the operations. Its field is:
 //
 //	LeaseBound time.Duration // how long a lease may outlive its TTL while no fault is active
 type Changes = changes.Changes

@@ -24,7 +24,7 @@ import (
 // A range stands for a random time, chosen by the seed. Without "times", "every" repeats the fault
 // until the main phase ends. A fault's lane defaults to the name of its kind, and faults in one
 // lane must not overlap. A # starts a comment. Errors name the line and the field. See
-// docs/guides/plans.md for the full syntax.
+// docs/reference/plans.md for the full syntax.
 func Expand(text string, seed int64, length time.Duration) ([]history.PlannedFault, error) {
 	plan, _, err := expandLines(text, seed, length)
 	return plan, err

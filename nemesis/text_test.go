@@ -112,10 +112,10 @@ func TestCheckNodesNamesWhoIsNotThere(t *testing.T) {
 	}
 }
 
-// TestTheManualsExamplesAreRead reads every example in the guides for plans and triggers.
+// TestTheManualsExamplesAreRead reads every example in the guide and the reference for plans.
 func TestTheManualsExamplesAreRead(t *testing.T) {
 	var b []byte
-	for _, page := range []string{"../docs/guides/plans.md", "../docs/guides/triggers.md"} {
+	for _, page := range []string{"../docs/guides/plans.md", "../docs/reference/plans.md"} {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 
 var (
 	// harmlessName matches the variables of the system, of toolchains and of CI services that are
-	// known to hold no secret. docs/guides/sharing.md summarizes them.
+	// known to hold no secret. docs/reference/secrets.md summarizes them.
 	harmlessName = regexp.MustCompile(`^(` + strings.Join(strings.Fields(`
 		PATH HOME PWD OLDPWD USER LOGNAME SHELL HOSTNAME TMPDIR TMP TEMP TZ LANG LANGUAGE
 		LC_(ALL|COLLATE|CTYPE|MESSAGES|MONETARY|NUMERIC|TIME) XDG_\w+_(HOME|DIRS?)

@@ -1,5 +1,5 @@
 // Package keyspace defines the arguments and results of the functions that change, scan and watch
-// ranges of keys. Workloads, clients and checkers share it. docs/guides/streams.md has the same
+// ranges of keys. Workloads, clients and checkers share it. docs/reference/streams.md has the same
 // formats for clients in other languages.
 package keyspace
 

@@ -7,7 +7,9 @@
 //   - An indented block, or a fenced one in the language sh, has commands. If they begin with "$ ",
 //     the other lines are their output, and "..." stands for any lines or for the rest of a line.
 //   - A command must exit with the code of the verdict that is shown, or with the one that its
-//     comment names ("# exits with 1"), or else with 0.
+//     comment names ("# exits with 1"), or else with 0. A command whose exit code is a verdict must
+//     state it in one of those ways.
+//   - Each command runs to its end. A soak that would take hours gets only its first runs.
 //   - Numbers in the output may differ on real nodes, and for the store in Python, whose timing
 //     depends on the interpreter.
 //   - A YAML or Go block that begins with a comment such as "# kv.yaml" is saved under that name. A

@@ -4,6 +4,7 @@ import (
 	_ "embed"
 	"testing"
 
+	"rift/cmd/internal/e2e"
 	"rift/harness/need"
 )
 
@@ -13,14 +14,21 @@ type setting struct {
 	programs []string // must be installed
 	before   string   // a script that creates the rest
 	after    string   // a script that stops what outlives the page's commands
+	shortens string   // flags that make its soaks end in seconds
 }
 
 // Parts of scripts.
 const (
 	// yourStore is the store of docs/start/your-store.md.
 	yourStore = "cp docs/examples/store/* .\n"
+	// fixedStore is that store after the tutorial's fix.
+	fixedStore = yourStore + "sed -i 's/^import sys/import os, sys/; s/log.flush()/&; os.fsync(log.fileno())/' kv.py\n"
+	// firstRuns are enough for a valid soak of the correctStore.
+	firstRuns = "--runs 2 --jobs 1 --seed 1"
 	// failedRun is a simulated run in which that store loses writes, in store/latest and in DIR.
-	failedRun = yourStore + "rift sim kv.yaml -w durability --nemesis power --time 15s --rate 20 --seed 2 || cp -rL store/latest DIR\n"
+	failedRun = yourStore + `echo 'at 300ms power one loss=all for 50ms' >failed.plan
+		rift sim kv.yaml -w durability --plan failed.plan --time 600ms --rate 50 -c 2 --seed 2 || cp -rL store/latest DIR
+		`
 	// threeNodes configures clusterctl for the addresses in docs/node/README.md.
 	threeNodes = `cat >config.yaml <<END
 leader: n1
@@ -36,6 +44,17 @@ END
 	etcdTools = "PATH=$PWD/bin/systems/etcd/usr/bin:$PATH\n"
 )
 
+var (
+	// correctStore stands for the reader's store where a soak must pass. That of the tutorial does not
+	// survive disk errors, even after its fix.
+	correctStore = "cc -O1 -o kv '" + e2e.Testdata("crashes/store.c") + `'
+		sed 's/kv.py/kv/; s/^run:.*/run: [$DATA, log, none]/' docs/examples/store/kv.yaml >kv.yaml
+		echo 'max-nodes: 1' >>kv.yaml
+		`
+	// night is a soak of it.
+	night = correctStore + "rift soak kv.yaml --name night " + firstRuns + "\n"
+)
+
 //go:embed testdata/shop-images.sh
 var shopImages string
 
@@ -43,31 +62,33 @@ var shopImages string
 var given = map[string]setting{
 	"docs/start/install.md": {before: "PLATFORMS=linux/amd64 STORES=bbolt"},
 
-	"docs/guides/admin.md": {before: yourStore + `cat >>kv.yaml <<'END'
+	"docs/guides/admin.md": {before: fixedStore + `cat >>kv.yaml <<'END'
 admin: {compact: sync $DATA/log}
 backup: {save: cat $DATA/log, restore: cp $BACKUP $DATA/log}
 END`},
-	"docs/guides/application.md":  {programs: []string{"docker"}, before: "(cd docs/examples/shop\n" + shopImages + ")"},
-	"docs/guides/ci.md":           {before: yourStore + "GITHUB_STEP_SUMMARY=summary.md"},
-	"docs/guides/crash-states.md": {before: yourStore},
-	"docs/guides/databases.md":    {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},
-	"docs/guides/fixes.md":        {before: failedRun + `sed 's/^import sys/import os, sys/; s/log.flush()/&; os.fsync(log.fileno())/' kv.py | install /dev/stdin fixed.py`},
+	"docs/guides/application.md": {programs: []string{"docker"}, before: "(cd docs/examples/shop\n" + shopImages + ")"},
+	"docs/guides/ci.md":          {programs: []string{"cc"}, before: correctStore + "GITHUB_STEP_SUMMARY=summary.md", shortens: firstRuns},
+	"docs/guides/clients.md":     {before: yourStore},
+	"docs/guides/databases.md":   {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},
+	"docs/guides/debug.md":       {before: failedRun},
+	"docs/guides/fixes.md":       {programs: []string{"jq"}, before: yourStore},
 	"docs/guides/go.md": {before: `GOFLAGS= # the reader runs go test in a module beside the clone
 		mkdir ../rift && mv * ../rift && cp ../rift/docs/examples/store/* . && go mod init example.com/kv`},
-	"docs/guides/grpc.md": {before: etcdTools},
-	"docs/guides/loop.md": {programs: []string{"jq"}, before: yourStore},
+	"docs/guides/grpc.md":       {before: etcdTools},
+	"docs/guides/guarantees.md": {programs: []string{"cc"}, before: night, shortens: "--runs 3"},
+	"docs/guides/parts.md":      {programs: []string{"cc"}, before: correctStore, shortens: "--runs 4 --jobs 1"},
+	"docs/guides/plans.md":      {before: yourStore},
+	"docs/guides/races.md":      {before: yourStore},
 	"docs/guides/reproduce.md": {
 		// The durability workload sees any lost write, whereas a register may be overwritten first.
 		before: failedRun + `rift run kv.yaml -w durability --nemesis power --time 5s --rate 50 --seed 2 || cp -rL store/latest REAL_DIR`,
 	},
-	"docs/guides/search.md":  {before: yourStore},
-	"docs/guides/sharing.md": {before: failedRun},
-	"docs/guides/soak.md":    {before: yourStore},
-	"docs/guides/ssh.md":     {programs: []string{"openssl"}},
+	"docs/guides/soak.md":            {programs: []string{"cc"}, before: correctStore, shortens: firstRuns},
+	"docs/guides/ssh.md":             {programs: []string{"openssl"}},
+	"docs/guides/troubleshooting.md": {programs: []string{"cc"}, before: night},
 
-	"docs/reference/export.md":     {programs: []string{"jq"}, before: failedRun},
-	"docs/reference/faults.md":     {before: "cp bin/node kv-v2"},
-	"docs/reference/simulation.md": {before: yourStore},
+	"docs/reference/export.md": {programs: []string{"jq"}, before: failedRun},
+	"docs/reference/faults.md": {before: "cp bin/node kv-v2"},
 
 	"docs/node/README.md":     {isolated: true},
 	"docs/node/clusterctl.md": {isolated: true, after: stopCluster},

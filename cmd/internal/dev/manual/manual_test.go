@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"rift/harness"
 	"rift/harness/built"
@@ -34,8 +33,10 @@ var (
 	soak = regexp.MustCompile(`^(bin/)?rift soak `)
 	// server runs until it is stopped, so the reader continues in another terminal.
 	server = regexp.MustCompile(`^node (gateway )?-`)
-	// experiment may take hours, and its exit code is a verdict.
-	experiment = regexp.MustCompile(`^(bin/)?rift (run|sim|soak|replay|shrink)\b`)
+	// fixedLength is a soak that ends by itself in seconds.
+	fixedLength = regexp.MustCompile(` --(runs|gate) `)
+	// experiment has a verdict as its exit code.
+	experiment = regexp.MustCompile(`(^|do )(bin/)?rift (run|sim|soak|replay|shrink|regress|merge|check)\b`)
 	// realNodes has output that depends on timing.
 	realNodes = regexp.MustCompile(`^((bin/)?rift run|curl) `)
 	// interpreted simulates a store in Python, whose history depends on the reader's interpreter.
@@ -43,9 +44,6 @@ var (
 	// harmlessSudo changes nothing outside the scratch directories.
 	harmlessSudo = regexp.MustCompile(`^sudo (rift|make install)\b`)
 )
-
-// progress is the first result of the experiments that keep few histories: shrinking and branching.
-var progress = regexp.MustCompile(`(?m) original run$|^branched at `)
 
 func TestMain(m *testing.M) {
 	if flag.Parse(); *takePictures {
@@ -66,11 +64,20 @@ func TestFirstPages(t *testing.T) {
 	runPages(t, true)
 }
 
-// TestOtherPages runs the rest of the manual. It stops each experiment soon after its start, unless
-// the page says how it ends.
+// TestOtherPages does the same for the rest of the manual.
 func TestOtherPages(t *testing.T) {
 	need.Full(t)
 	runPages(t, false)
+}
+
+func TestEachExampleStatesItsExitCode(t *testing.T) {
+	for _, name := range pages(t) {
+		for _, s := range readPage(t, name).steps {
+			if _, stated := s.exit(); experiment.MatchString(s.command) && !stated {
+				t.Errorf("%s:%d: %s\nneeds its verdict, or a comment such as `# exits with 1`", name, s.line+1, s.command)
+			}
+		}
+	}
 }
 
 func TestCIRunsTheRemainingCommands(t *testing.T) {
@@ -137,24 +144,13 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 	if soak.MatchString(command) {
 		need.Full(t)
 	}
-	want, stated := s.exit()
-	allowed := []int{want}
-	start, process := time.Now(), sh.start(t, command)
-	if experiment.MatchString(command) && !stated && !firstPage(p.name) {
-		allowed = []int{0, 1, 2}
-		working := func() bool {
-			out := process.output(t)
-			probing := soak.MatchString(command) && !strings.Contains(out, "\ndirectory ") // it would leave no summary
-			return !probing && (sh.recordedSince(start) || progress.MatchString(out))
-		}
-		if process.await(t, working) {
-			process.stop(t)
-			allowed = append(allowed, 3) // it may be interrupted before it has a verdict
-		}
+	if flags := given[p.name].shortens; flags != "" && !fixedLength.MatchString(command) {
+		command = strings.Replace(command, "rift soak ", "rift soak "+flags+" ", 1)
 	}
+	process := sh.start(t, command)
 	exit, out := sh.wait(t, process), process.output(t)
-	if !slices.Contains(allowed, exit) {
-		t.Fatalf("%s:%d: %s\nexits with %d, want %v:\n%s", p.name, s.line+1, command, exit, allowed, out)
+	if want, _ := s.exit(); exit != want {
+		t.Fatalf("%s:%d: %s\nexits with %d, want %d:\n%s", p.name, s.line+1, command, exit, want, out)
 	}
 	if *update && firstPage(p.name) {
 		s.shown = refreshed(s.shown, out)
@@ -163,7 +159,7 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 		}
 	}
 	exact := !realNodes.MatchString(command) && !interpreted.MatchString(command)
-	if exact && s.shown != nil && experiment.MatchString(command) {
+	if exact && slices.ContainsFunc(s.shown, isWhole) && experiment.MatchString(command) {
 		needSameVersions(t)
 	}
 	if !matches(s.shown, out, exact) {
@@ -171,6 +167,9 @@ func (p *page) paste(t *testing.T, sh *shell, s step) {
 			p.name, s.line+1, command, out, strings.Join(s.shown, "\n"))
 	}
 }
+
+// isWhole reports whether a shown line of output has no ellipsis.
+func isWhole(line string) bool { return !strings.HasSuffix(line, ellipsis) }
 
 // serve starts a node or a gateway. It must run until the end of the test, and then exit with 0.
 func (sh *shell) serve(t *testing.T, command string) {

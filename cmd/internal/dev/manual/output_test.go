@@ -16,7 +16,7 @@ var (
 	timing = regexp.MustCompile(`\d+([.,]\d+)*( [µm]?s\b)?`)
 
 	exitComment  = regexp.MustCompile(`#.*exits with (\d+)`)
-	verdictCodes = map[string]int{"✓ VALID": 0, "✗ INVALID": 1, "? UNKNOWN": 2}
+	verdictCodes = map[string]int{"✓ VALID": 0, "✓ FIXED": 0, "✗ INVALID": 1, "? UNKNOWN": 2}
 )
 
 func withoutTiming(text string) string { return timing.ReplaceAllString(text, "0") }

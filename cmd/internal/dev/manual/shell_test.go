@@ -2,7 +2,6 @@ package manual
 
 import (
 	"cmp"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,7 +15,7 @@ import (
 )
 
 const (
-	// patience is how long a command may take to finish, or to start its work.
+	// patience is how long a command may take to finish.
 	patience = 10 * time.Minute
 	// stopTime is how long a command may take to exit after SIGTERM, on a busy machine.
 	stopTime = 20 * time.Second
@@ -115,18 +114,6 @@ func (sh *shell) run(t *testing.T, script string) string {
 		t.Fatalf("%s\nexit code %d:\n%s", script, exit, p.output(t))
 	}
 	return p.output(t)
-}
-
-// recordedSince reports whether a run or a search has recorded anything since start.
-func (sh *shell) recordedSince(start time.Time) (found bool) {
-	_ = filepath.WalkDir(sh.dir, func(_ string, e fs.DirEntry, err error) error {
-		if err == nil && (e.Name() == "history.jsonl" || e.Name() == "search.jsonl") {
-			info, err := e.Info()
-			found = found || err == nil && info.Size() > 0 && info.ModTime().After(start)
-		}
-		return nil // files come and go while a command runs
-	})
-	return found
 }
 
 func (p *process) output(t *testing.T) string { return read(t, p.log) }

@@ -296,7 +296,7 @@ var checkerRows = []checkerRow{
 	},
 	{
 		code: "runs.Assertions", name: "assertions",
-		guarantee: "the store's own [assertions](../guides/assertions.md)",
+		guarantee: "the store's own [assertions](../guides/antithesis.md)",
 		cost:      "O(bytes)",
 		rejects:   "checker/internal/runs/testdata/assertions/invalid-always.jsonl",
 		accepts:   "checker/internal/runs/testdata/assertions/valid.jsonl",

@@ -17,7 +17,7 @@ func (t *trial) invoke(f string, argument, result any) error {
 		return &outcomeError{f, err, "ok"}
 	}
 	if result != nil && json.Unmarshal(got, result) != nil {
-		return fmt.Errorf("%s returned %.200s; expected the format in docs/guides/streams.md", f, got)
+		return fmt.Errorf("%s returned %.200s; expected the format in docs/reference/streams.md", f, got)
 	}
 	return nil
 }
