@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -56,4 +57,19 @@ func TestASimulatedNodeThatHangsIsAViolation(t *testing.T) {
 	}
 	// Another kill ends the hang, even after more than a minute.
 	e2e.SimulatePlan(t, e2e.ExitValid, kill+"at 65s kill one for 100ms\n", filepath.Join(dir, "spin.yaml"), "--time", "70s", "--rate", "25")
+}
+
+// Writes to the log usually switch no thread. In this loop, they are the only calls at which Go's
+// runtime can give the processor to another goroutine.
+func TestAGoroutineThatNeverBlocksIsPreempted(t *testing.T) {
+	need.Full(t)
+	need.Machine(t, native.Able(t.Context()))
+	t.Parallel()
+	dir := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", dir, "./testdata/hog").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for seed := range 4 {
+		e2e.ExpectIn(t, dir, e2e.ExitValid, "", "sim", "--seed", strconv.Itoa(seed+1), "--", "./hog")
+	}
 }

@@ -21,7 +21,9 @@ func (t *thread) incidental() bool {
 	if t.asksForTerminal() {
 		return true
 	}
-	if t.machine.Harness || t.machine.hold != nil || !t.logs() && !loads && !stops {
+	// A busy loop may make no other call at which the rest of its process could get a turn.
+	logs := t.logs() && !t.busy.mustPause()
+	if t.machine.Harness || t.machine.hold != nil || !logs && !loads && !stops {
 		t.unpaid = 0
 		return false
 	}

@@ -85,10 +85,13 @@ func (b *busyLoop) add(readings int64) {
 
 func (b *busyLoop) blocked(d time.Duration) { b.readings = max(0, b.readings-d.Microseconds()) }
 
+// mustPause reports whether the thread owes enough time for a pause.
+func (b *busyLoop) mustPause() bool { return b.owed >= timerSlack }
+
 // pause returns how long the thread must sleep now.
 func (b *busyLoop) pause() (d time.Duration) {
-	const shortest, longest = timerSlack, 250 * time.Millisecond
-	if b.owed >= shortest {
+	const longest = 250 * time.Millisecond
+	if b.mustPause() {
 		d, b.owed = min(b.owed, longest), 0
 	}
 	return d
