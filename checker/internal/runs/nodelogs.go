@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/checker/internal/prefilter"
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
@@ -69,7 +70,7 @@ const (
 // logRule is a compiled pattern.
 type logRule struct {
 	LogPattern
-	match *regexp.Regexp
+	match *prefilter.Regexp
 }
 
 // guessed reports whether the rule is only a guess at what a system's fatal lines look like.
@@ -143,7 +144,7 @@ func (n NodeLogs) compile() (rules logRules, err error) {
 		lines = DefaultExpectedLines()
 	}
 	for _, p := range patterns {
-		match, err := regexp.Compile(p.Regexp)
+		match, err := prefilter.Compile(p.Regexp)
 		if err != nil {
 			return rules, fmt.Errorf("pattern %s: %w", p.Kind, err)
 		}
@@ -272,9 +273,10 @@ func shorten(line string) string {
 
 // find returns the rule that a line matches, or nil.
 func (r logRules) find(line string) *logRule {
+	prepared := prefilter.NewLine(line)
 	at := slices.IndexFunc(r.faults, func(rule logRule) bool {
 		switch {
-		case !rule.match.MatchString(line):
+		case !rule.match.Matches(prepared):
 			return false
 		case rule.guessed():
 			return !routine.MatchString(line)
