@@ -152,6 +152,8 @@ func (s *Soak) verdict(findings int) (checker.Verdict, string) {
 			reason += " Every broken promise is listed as known. " + cmp.Or(Shortfall(s), s.tried())
 		} else if gate != checker.Invalid {
 			reason += " Every violation is listed as known. " + cmp.Or(Shortfall(s), s.tried())
+		} else if s.Merged != nil && s.Build.Mixed != "" {
+			reason += fmt.Sprintf(" The %s has no single build, since %s.", s.kind(), s.Build.Mixed)
 		} else if LacksParts(s) {
 			reason += fmt.Sprintf(" The %s was %s.", s.kind(), s.Merged)
 		}

@@ -2,6 +2,7 @@
 package regression
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/search/fix"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/replay"
@@ -180,7 +182,8 @@ func (c Case) reproduce(ctx context.Context, p *trial.Pool, b *trial.Build) (str
 			return made.Report.Reason, nil
 		}
 	}
-	return "", fmt.Errorf("%v was %w with any of %d seeds; the last one found %v", c.Violation, errNotReproduced, maxSeeds, found)
+	last := cmp.Or(lists.Join(found, ", ", history.Violation.String), "no violation")
+	return "", fmt.Errorf("%v was %w with any of %d seeds; the last one found %s", c.Violation, errNotReproduced, maxSeeds, last)
 }
 
 // shownBy reports whether a report has the failure that the case expects.

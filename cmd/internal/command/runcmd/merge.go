@@ -16,13 +16,15 @@ func (a app) mergeCommand() *cobra.Command {
 		Long: `Finds the output of 'rift soak --part' or 'rift sim --part' in the given
 directories, copies the runs into one results directory, and prints a combined
 summary with the failures grouped. It lists missing, unfinished and duplicate
-parts, and rejects parts that ran with different flags or builds. The parts are
-not modified, so a merge can be repeated.
+parts, and rejects parts that ran with different flags or versions of Rift. The
+parts are not modified, so a merge can be repeated.
 
 Exit codes:
-  0  all parts finished, no run failed, and together they have tested enough
-  1  a run failed
-  2  otherwise, or if a seed of a search hung or could not be simulated`,
+  0   all parts finished, no run failed, and together they have tested enough
+  1   a run failed, even if other parts are missing
+  2   a part is missing or unfinished, the parts have tested different builds of
+      the store, or evidence is missing; the verdict says which
+  64  the parts do not belong together`,
 		Example: `  rift merge store
   rift merge downloads --name night --store merged`,
 		RunE: func(c *cobra.Command, dirs []string) error {

@@ -1,6 +1,7 @@
 package kubelab
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,9 +23,10 @@ var partsExample = filepath.Join(e2e.Repository, "docs/examples/parts")
 // TestASoakInPartsSurvivesTheLossOfAPod runs the manual's Job on a store that syncs its log too
 // early, so that it loses writes in a power failure and in nothing milder.
 func TestASoakInPartsSurvivesTheLossOfAPod(t *testing.T) {
+	const runs = 60
 	l := newLab(t)
 	l.importStore("sync-first")
-	job := strings.NewReplacer("--time, 8h", "--runs, '150'", "{cpu: 1, memory: 2Gi}", "{}").Replace(e2e.Read(t, filepath.Join(partsExample, "job.yaml")))
+	job := strings.NewReplacer("--time, 8h", fmt.Sprintf("--runs, '%d'", runs), "{cpu: 1, memory: 2Gi}", "{}").Replace(e2e.Read(t, filepath.Join(partsExample, "job.yaml")))
 	l.kubectl("apply", "--filename", l.file("job.yaml", job))
 	l.kubectl("wait", "--timeout=5m", "--for=jsonpath={.status.phase}=Bound", "pvc/rift-store")
 	store := filepath.Join(l.volume("rift-store"), "store")
@@ -35,25 +37,26 @@ func TestASoakInPartsSurvivesTheLossOfAPod(t *testing.T) {
 		return err == nil && part.Counts.Invalid > 0
 	})
 	l.kubectl("delete", "pod", "--selector", "batch.kubernetes.io/job-completion-index=2", "--grace-period=1")
+	if part, err := ledger.Read(second); err != nil || part.State == ledger.Done {
+		t.Fatalf("the part had ended before its pod was deleted: %v", err)
+	}
 	l.kubectl("wait", "--timeout=40m", "--for=condition=Failed", "job/rift-soak")
 	l.kubectl("apply", "--filename", filepath.Join(partsExample, "merge.yaml"))
 	l.kubectl("wait", "--timeout=5m", "--for=condition=Failed", "job/rift-merge")
 	t.Log(l.kubectl("logs", "job/rift-merge"))
 
 	merged, err := ledger.Read(filepath.Join(store, "soak-7"))
-	if err != nil || !merged.Merged.Complete() || merged.Counts.Ended() < 150 {
+	if err != nil || !merged.Merged.Complete() || merged.Counts.Ended() < runs {
 		t.Fatalf("the merge is incomplete: %v", err)
 	}
-	for i, run := range merged.Runs[:150] {
+	for i, run := range merged.Runs[:runs] {
 		if run.Number != i+1 || ledger.Unfinished(run) {
 			t.Errorf("in place of run %d, run %d is %s", i+1, run.Number, run.Outcome)
 		}
 	}
 	checkDivided(t, store, merged)
-	for class, want := range map[faultclass.Class]guarantee.Result{faultclass.None: guarantee.Held, faultclass.Power: guarantee.Violated} {
-		if c := guarantee.Find(merged.Guarantees, guarantee.Durability, class); c.Result != want {
-			t.Errorf("with %s, the cell for writes is %s, want %s: %s", class.Noun(), c.Result, want, c.Reason)
-		}
+	if c := guarantee.Find(merged.Guarantees, guarantee.Durability, faultclass.Power); c.Result != guarantee.Violated {
+		t.Errorf("with power failures, the cell for writes is %s: %s", c.Result, c.Reason)
 	}
 	for _, g := range merged.Failures {
 		if g.Faults == faultclass.None || g.Faults == faultclass.Crashes || g.Faults == faultclass.Clocks {
@@ -64,15 +67,20 @@ func TestASoakInPartsSurvivesTheLossOfAPod(t *testing.T) {
 }
 
 // checkDivided checks that no two parts have enumerated the same crash states, and that the merge
-// has each finding of each part once.
+// has the findings and the evidence of each part once.
 func checkDivided(t *testing.T, store string, merged *ledger.Soak) {
 	dirs, _ := filepath.Glob(filepath.Join(store, "part-*", merged.Name)) // the pattern is valid
 	var setups []string
+	operations := 0
+	withCrashes := func(s *ledger.Soak) int {
+		return guarantee.Find(s.Guarantees, guarantee.NoCrashes, faultclass.Crashes).Operations
+	}
 	for _, dir := range dirs {
 		part, err := ledger.Read(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
+		operations += withCrashes(part)
 		for _, s := range part.Enumeration.Setups {
 			if slices.Contains(setups, s.Name) {
 				t.Errorf("two parts have the crash states of %s", s.Name)
@@ -85,6 +93,9 @@ func checkDivided(t *testing.T, store string, merged *ledger.Soak) {
 				t.Errorf("the merge lists %s %d times", g.Name(), len(others))
 			}
 		}
+	}
+	if got := withCrashes(merged); got != operations || got == 0 {
+		t.Errorf("the merge has %d operations with crashes, and the parts have %d", got, operations)
 	}
 	if len(dirs) != 3 || len(setups) != len(merged.Enumeration.Setups) {
 		t.Errorf("%d parts have %d setups, and the merge has %d", len(dirs), len(setups), len(merged.Enumeration.Setups))

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -69,7 +70,12 @@ type contents struct {
 
 // replaces returns an error if writing c would lose part of an earlier merge.
 func (c contents) replaces(earlier contents) error {
-	if diff := earlier.Settings.Diff(c.Settings); diff != "" {
+	was, is := maps.Clone(earlier.Settings), maps.Clone(c.Settings)
+	for _, flag := range []string{"--known", "--runs"} { // the parts may have been resumed with others
+		delete(was, flag)
+		delete(is, flag)
+	}
+	if diff := was.Diff(is); diff != "" {
 		return fmt.Errorf("a merge of different parts (%s)", diff)
 	}
 	dropped := slices.DeleteFunc(earlier.Parts, func(i int) bool {

@@ -33,7 +33,8 @@ func readSource(dir string, read func(dir string) (*ledger.Soak, error)) (source
 	}
 	if s.settings["command"] = "sim"; !r.IsSearch() {
 		s.settings["command"], s.settings["--seed"] = "soak", fmt.Sprint(r.Seed)
-		delete(s.settings, "--time") // it may differ between machines
+		delete(s.settings, "--time") // limits may differ between machines
+		delete(s.settings, "--runs")
 	}
 	if r.State != ledger.Done {
 		state := string(r.State)

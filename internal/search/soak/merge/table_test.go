@@ -91,3 +91,31 @@ func TestAStoppedPartIsUnknown(t *testing.T) {
 		}
 	}
 }
+
+// change rewrites the record of the part in a directory.
+func change(dir string, edit func(*ledger.Soak)) {
+	s := must(ledger.Read(dir))
+	edit(s)
+	must(0, reports.WriteSoak(dir, s))
+}
+
+func TestPartsCanBeResumedWithOtherLimitsAndKnownFindings(t *testing.T) {
+	t.Chdir(t.TempDir())
+	soaked("a", "1/2", ledger.Done, ledger.OutcomeValid)
+	soaked("b", "2/2", ledger.Done, ledger.OutcomeValid)
+	merged(t, checker.Valid, "a", "b")
+	change("a", func(s *ledger.Soak) { s.Flags["known"], s.Flags["runs"] = "known.txt", "2" })
+	change("b", func(s *ledger.Soak) { s.Flags["known"] = "known.txt" })
+	merged(t, checker.Valid, "a", "b")
+}
+
+func TestTheVerdictNamesPartsOfDifferentBuilds(t *testing.T) {
+	for outcome, want := range map[ledger.Outcome]checker.Verdict{ledger.OutcomeValid: checker.Unknown, ledger.OutcomeInvalid: checker.Invalid} {
+		t.Chdir(t.TempDir())
+		soaked("a", "1/2", ledger.Done, ledger.OutcomeValid)
+		soaked("b", "2/2", ledger.Done, outcome)
+		change("b", func(s *ledger.Soak) { s.Build.Programs = "another" })
+		merged(t, want, "a", "b")
+		contains(t, must(ledger.Read("store/n")).Reason, "its parts have tested different builds")
+	}
+}
