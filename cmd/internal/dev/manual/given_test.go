@@ -45,8 +45,8 @@ END
 )
 
 var (
-	// correctStore stands for the reader's store where a soak must pass. That of the tutorial does not
-	// survive disk errors, even after its fix.
+	// correctStore stands for the reader's store where a soak must pass. That of the tutorial does
+	// not survive disk errors, even after its fix.
 	correctStore = "cc -O1 -o kv '" + e2e.Testdata("crashes/store.c") + `'
 		sed 's/kv.py/kv/; s/^run:.*/run: [$DATA, log, none]/' docs/examples/store/kv.yaml >kv.yaml
 		echo 'max-nodes: 1' >>kv.yaml

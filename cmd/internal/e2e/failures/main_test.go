@@ -1,4 +1,5 @@
-// Package failures tests what follows a failed run: replays, shrinking, debugging, and other builds.
+// Package failures tests what follows a failed run: replays, shrinking, debugging, and
+// tests of other builds.
 package failures
 
 import (

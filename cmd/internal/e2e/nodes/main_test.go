@@ -11,7 +11,8 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// A run in a test's process may start this program with a subcommand. Go test passes only flags.
+	// A run in a test's process may start this program with a subcommand. Go test passes only
+	// flags.
 	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
 		riftcmd.Main()
 	}
