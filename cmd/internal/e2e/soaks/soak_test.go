@@ -101,7 +101,7 @@ func TestASoakIsRefusedBeforeItBegins(t *testing.T) {
 		{"--runs 3 --disk-budget much", `invalid --disk-budget "much"`},
 		{"--runs 3 --system etcd --workloads bank", "needs the function"},
 		{"--cluster sim --jobs 0", "invalid --jobs 0: must be 1 to 64"},
-		{"--jobs 2", "--jobs 2 needs --cluster sim"},
+		{"--jobs 2 --cluster auto", "--jobs 2 needs --cluster sim"},
 		{"--resume", "no soak to resume in"},
 	} {
 		store := t.TempDir()
