@@ -135,7 +135,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.Lookup("concurrency").Usage = "number of clients, or clients per node such as 3n (default: picked for each run)"
 	f.Lookup("nodes").Usage = "number of nodes, 1 to 9 (default: picked for each run, from the sizes that the system allows)"
 	command.HideDefault(c, "concurrency")
-	f.Lookup("nemesis").Usage = "faults to choose from for each run (default: all applicable faults)"
+	f.Lookup("nemesis").Usage = "faults to choose from (default: all that apply)"
 	f.Lookup("seed").Usage = "seed for the whole soak (default: random, printed at the start)"
 	f.StringSliceVarP(&o.workloads, "workloads", "w", nil, "workloads to run in rotation (default: all that the system supports)")
 	f.DurationVarP(&o.time, "time", "t", 0, "time limit, including shrinking (default: "+defaultSoakTime+", or "+defaultTestTime+" for tests; none with --runs or --crash-states)")
@@ -152,7 +152,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.IntVar(&o.keep, "keep", defaultKeep, "number of recent runs without a violation to keep in full")
 	f.StringVar(&o.budget, "disk-budget", "10GB", "max disk space for all runs of the soak")
 	f.DurationVar(&o.giveUp, "give-up", trial.Overtime, "kill a run that takes this much longer than its main phase; "+gateOvertime+" with --gate")
-	f.StringVar(&o.known, "known", "", "file that lists known findings by their IDs, one per line; they do not affect the exit code")
+	f.StringVar(&o.known, "known", "", "file with the IDs of findings to accept for now")
 	f.StringVar(&o.base, "base", "", "program, image or system file from before a change; only what the change has caused then fails the soak")
 	f.BoolVar(&o.onlyStates, "crash-states", false, "only try every crash state once, and then stop")
 	f.BoolVar(&o.resume, "resume", false, "continue the most recent soak that was stopped or killed, or the one with --name")
