@@ -49,6 +49,7 @@ func removeLabelled(ctx context.Context, engine *dockerclient.Client, chosen fun
 		err := engine.ContainerRemove(ctx, c.ID, container.RemoveOptions{Force: true, RemoveVolumes: true})
 		if err != nil && !errdefs.IsNotFound(err) && !errdefs.IsConflict(err) {
 			errs = append(errs, fmt.Errorf("remove container %s: %w", c.Names[0], err))
+			continue
 		}
 		removed = append(removed, "container "+strings.TrimPrefix(c.Names[0], "/"))
 	}
@@ -57,10 +58,14 @@ func removeLabelled(ctx context.Context, engine *dockerclient.Client, chosen fun
 		return removed, errors.Join(append(errs, fmt.Errorf("list networks: %w", err))...)
 	}
 	for _, n := range networks {
-		if chosen(n.Labels) {
-			errs = append(errs, removeNetwork(ctx, engine, n.ID))
-			removed = append(removed, "network of "+n.Labels[labelTag])
+		if !chosen(n.Labels) {
+			continue
 		}
+		if err := removeNetwork(ctx, engine, n.ID); err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		removed = append(removed, "network of "+n.Labels[labelTag])
 	}
 	return removed, errors.Join(errs...)
 }
@@ -79,6 +84,10 @@ func thawContainer(ctx context.Context, engine *dockerclient.Client, id string) 
 	return host.Thaw(path)
 }
 
+// errEndpoints explains why Docker refuses to remove a network. An overloaded engine can miscount
+// the endpoints, and only counts them again when it starts (moby/moby#42119).
+var errEndpoints = errors.New("if no container uses the network, Docker has miscounted its endpoints: restart Docker")
+
 // removeNetwork tries for as long as the engine still counts endpoints of containers that were just
 // removed.
 func removeNetwork(ctx context.Context, engine *dockerclient.Client, id string) error {
@@ -87,6 +96,9 @@ func removeNetwork(ctx context.Context, engine *dockerclient.Client, id string) 
 		err := engine.NetworkRemove(ctx, id)
 		if err == nil || errdefs.IsNotFound(err) {
 			return nil
+		}
+		if try == maxTries && errdefs.IsPermissionDenied(err) {
+			return fmt.Errorf("remove network %s: %w; %w", id, err, errEndpoints)
 		}
 		if try == maxTries || !sched.Sleep(ctx, interval) {
 			return fmt.Errorf("remove network %s: %w", id, err)
