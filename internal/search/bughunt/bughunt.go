@@ -11,10 +11,12 @@ import (
 	"time"
 
 	"rift/checker"
+	"rift/checker/verdict"
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/terminal"
+	"rift/internal/base/lists"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
 )
@@ -96,21 +98,38 @@ func (t Test) run(ctx context.Context, p *trial.Pool, o runspec.Options) (trial.
 // names, or a valid verdict if the system is healthy.
 func (t Test) result(made trial.Outcome) Result {
 	r := Result{Test: t, verdict: made.Report.Verdict, witness: -1}
-	for _, c := range made.Report.Results {
-		if c.Verdict == checker.Invalid && r.checker == "" {
-			r.checker = c.Checker
-			r.witness = firstWitness(made.Run, c)
-		}
+	found, expected := t.finder(made.Report.Results)
+	if found.Verdict == checker.Invalid {
+		r.checker, r.witness = found.Checker, firstWitness(made.Run, found)
 	}
 	if t.healthy {
 		r.ok = r.verdict == checker.Valid
 	} else {
-		r.ok = r.verdict == checker.Invalid && r.checker == t.bug.Checker
+		r.ok = r.verdict == checker.Invalid && expected
 	}
 	if !r.ok {
 		r.why = made.Report.Reason
 	}
 	return r
+}
+
+// finder returns the result that has a violation, if any, and whether the bug should cause it.
+//
+// A bug that overwrites committed entries may leave the cluster unable to serve. The bug's checker
+// then has no final read and no verdict, so diverged replicas count instead.
+func (t Test) finder(results []checker.Result) (found checker.Result, expected bool) {
+	violations := lists.Filter(results, func(r checker.Result) bool { return r.Verdict == checker.Invalid })
+	own, checked := lists.Find(results, func(r checker.Result) bool { return r.Checker == t.bug.Checker })
+	diverged, ok := lists.Find(violations, func(r checker.Result) bool { return r.Category == verdict.Replicas })
+	switch {
+	case own.Verdict == checker.Invalid:
+		return own, true
+	case checked && own.Verdict == checker.Unknown && ok:
+		return diverged, true
+	case len(violations) > 0:
+		return violations[0], false
+	}
+	return checker.Result{}, false
 }
 
 // firstWitness returns the time from the start of the main phase to the end of the first violation

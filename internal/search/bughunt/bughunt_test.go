@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"rift/checker"
+	"rift/checker/verdict"
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/search/trial/judge"
@@ -42,6 +43,11 @@ func TestWhatShouldComeOut(t *testing.T) {
 	report := func(v checker.Verdict) checker.Report {
 		return checker.Report{Verdict: v, Reason: "a reason", Results: []checker.Result{{Checker: "set", Verdict: v}}}
 	}
+	// beside returns a report in which an earlier checker of some category has a violation.
+	beside := func(v checker.Verdict, other verdict.Category) checker.Report {
+		results := []checker.Result{{Checker: "other", Category: other, Verdict: checker.Invalid}, {Checker: "set", Verdict: v}}
+		return checker.Report{Verdict: checker.Invalid, Reason: "a reason", Results: results}
+	}
 	bug := harness.Bug{Name: "lost-ack", Checker: "set"}
 	for name, c := range map[string]struct {
 		test   Test
@@ -51,6 +57,10 @@ func TestWhatShouldComeOut(t *testing.T) {
 		"found":                {Test{bug: bug}, report(checker.Invalid), true},
 		"not found":            {Test{bug: bug}, report(checker.Valid), false},
 		"found by another":     {Test{bug: harness.Bug{Checker: "bank"}}, report(checker.Invalid), false},
+		"found by two":         {Test{bug: bug}, beside(checker.Invalid, verdict.Crash), true},
+		"diverged, never read": {Test{bug: bug}, beside(checker.Unknown, verdict.Replicas), true},
+		"diverged, and missed": {Test{bug: bug}, beside(checker.Valid, verdict.Replicas), false},
+		"crashed, never read":  {Test{bug: bug}, beside(checker.Unknown, verdict.Crash), false},
 		"healthy":              {Test{bug: bug, healthy: true}, report(checker.Valid), true},
 		"healthy, and invalid": {Test{bug: bug, healthy: true}, report(checker.Invalid), false},
 		"healthy, and unknown": {Test{bug: bug, healthy: true}, report(checker.Unknown), false},
