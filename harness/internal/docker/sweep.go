@@ -41,10 +41,12 @@ func removeLabelled(ctx context.Context, engine *dockerclient.Client, chosen fun
 		return nil, fmt.Errorf("list containers: %w", err)
 	}
 	var errs []error
+	hadContainers := make(map[string]bool) // by tag
 	for _, c := range containers {
 		if !chosen(c.Labels) {
 			continue
 		}
+		hadContainers[c.Labels[labelTag]] = true
 		errs = append(errs, thawContainer(ctx, engine, c.ID))
 		err := engine.ContainerRemove(ctx, c.ID, container.RemoveOptions{Force: true, RemoveVolumes: true})
 		if err != nil && !errdefs.IsNotFound(err) && !errdefs.IsConflict(err) {
@@ -61,7 +63,7 @@ func removeLabelled(ctx context.Context, engine *dockerclient.Client, chosen fun
 		if !chosen(n.Labels) {
 			continue
 		}
-		if err := removeNetwork(ctx, engine, n.ID); err != nil {
+		if err := removeNetwork(ctx, engine, n.ID, hadContainers[n.Labels[labelTag]]); err != nil {
 			errs = append(errs, err)
 			continue
 		}
@@ -89,15 +91,15 @@ func thawContainer(ctx context.Context, engine *dockerclient.Client, id string) 
 var errEndpoints = errors.New("if no container uses the network, Docker has miscounted its endpoints: restart Docker")
 
 // removeNetwork tries for as long as the engine still counts endpoints of containers that were just
-// removed.
-func removeNetwork(ctx context.Context, engine *dockerclient.Client, id string) error {
+// removed. If there were none, the count will not change, and waiting would delay every later run.
+func removeNetwork(ctx context.Context, engine *dockerclient.Client, id string, hadContainers bool) error {
 	const interval, maxTries = 100 * time.Millisecond, 50
 	for try := 0; ; try++ {
 		err := engine.NetworkRemove(ctx, id)
 		if err == nil || errdefs.IsNotFound(err) {
 			return nil
 		}
-		if try == maxTries && errdefs.IsPermissionDenied(err) {
+		if errdefs.IsPermissionDenied(err) && (try == maxTries || !hadContainers) {
 			return fmt.Errorf("remove network %s: %w; %w", id, err, errEndpoints)
 		}
 		if try == maxTries || !sched.Sleep(ctx, interval) {
