@@ -31,7 +31,8 @@ func (a app) bugsCommand() *cobra.Command {
 		Long: `Runs each planted bug with several seeds, using the workload and faults that
 should expose it, and runs the same tests without the bug. It prints a table,
 and exits with 0 only if the expected checker found every bug and every run
-without a bug was valid.`,
+without a bug was valid. If that checker has no verdict, diverged replicas
+count instead.`,
 		Example: `  rift bugs
   rift bugs --only stale-read,lost-ack --trials 1 --run-time 20s`,
 		Args: command.NoArgs,
