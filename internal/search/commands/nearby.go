@@ -103,6 +103,15 @@ func (f *Fix) Limits() fix.Limits {
 	return fix.Limits{Tries: 300}
 }
 
+// Caveat implements [fix.Subject]. Unless a test must pass, a build that ends early looks like one
+// that is fixed.
+func (f *Fix) Caveat() string {
+	if f.program.Check != "" || !slices.Contains(f.bug.Tests, "") {
+		return ""
+	}
+	return "The failure names no test, so a build that skips the failing step may pass too. Check that the step still runs."
+}
+
 // Renew implements [fix.Subject].
 func (f *Fix) Renew(t history.Test) history.Test {
 	e := f.program

@@ -29,6 +29,8 @@ type Subject interface {
 	Missed(*history.Run) func() []string
 	// Limits says how many trials a fix gets.
 	Limits() Limits
+	// Caveat says in whole sentences what the trials cannot show about a fix. It may be empty.
+	Caveat() string
 }
 
 // Limits are the most variations and tries with other timing that a fix gets. If it gets no tries,

@@ -130,6 +130,8 @@ type program struct {
 	provable bool
 	// nameless means that its runner does not say which test has failed.
 	nameless bool
+	// silent means that it reports no tests at all, so that a build without any looks like a fix.
+	silent bool
 }
 
 // A generator returns builds of one subject.

@@ -59,7 +59,8 @@ func steps(r *rand.Rand) generator {
 			source = strings.NewReplacer("TESTS", source, "COUNT", "2", "PUBLISH", publish).Replace(runner.source)
 			p.files[file+".sh"] = strings.NewReplacer("STEP", file, "CODE", pick(r, "0", "1")).Replace(source)
 		}
-		p.nameless = runner.source == unnamed.source || runner.source == junit.source && slices.Contains(damaged, publish)
+		p.silent = runner.source == unnamed.source
+		p.nameless = p.silent || runner.source == junit.source && slices.Contains(damaged, publish)
 		p.provable = p.tests[1].behaviour != refused && (runner.source != junit.source || slices.Contains(readable, publish))
 		return p
 	}

@@ -159,8 +159,11 @@ func (c *session) pretendFix(f finding) {
 		}[filepath.Ext(name)]+content+map[string]string{".go": "func init() { panic(1) }\n"}[filepath.Ext(name)])
 	}
 	command := c.program.args[slices.Index(c.program.args, "--"):]
-	if c.run(0, append([]string{"replay", f.Dir, "--store", c.TempDir()}, command...)...) == 0 {
+	switch code := c.run(0, append([]string{"replay", f.Dir, "--store", c.TempDir()}, command...)...); {
+	case code == 0 && !c.program.silent:
 		c.fail("a build that runs no test is fixed")
+	case code == 0 && !strings.Contains(c.transcript.String(), "a build that skips the failing step may pass too"):
+		c.fail("a build that runs no test is fixed, without a warning")
 	}
 }
 

@@ -168,6 +168,20 @@ func TestRunningNoTestIsNoFixForACrashInTheFirst(t *testing.T) {
 	e2e.Match(t, e2e.ExitValid, []string{"replay", "--store", store, dir, "--", "sh", "new"}, "FIXED")
 }
 
+func TestAFixHasAWarningOnlyIfTheFailureNamesNoTest(t *testing.T) {
+	need.Full(t)
+	store := e2e.InProject(t, map[string]string{
+		"crashes": "kill -SEGV $$", "fails": "echo 1..1; echo not ok 1 - first; exit 1", "new": "echo 1..1; echo ok 1 - first",
+	})
+	for old, want := range map[string]bool{"crashes": true, "fails": false} {
+		dir := exampleOf(t, e2e.Match(t, e2e.ExitInvalid, soakOf(store, "--name", old, "--runs", "1", "--", "sh", old)), "Test that always fails")
+		out := e2e.Match(t, e2e.ExitValid, []string{"replay", "--store", store, dir, "--times", "7", "--", "sh", "new"}, "✓ FIXED")
+		if strings.Contains(out, "The failure names no test") != want {
+			t.Errorf("the old build %s; want a warning: %t, got\n%s", old, want, out)
+		}
+	}
+}
+
 func TestAListedFailureDoesNotExcuseAnEarlyExit(t *testing.T) {
 	need.Full(t)
 	store := e2e.InProject(t, map[string]string{
