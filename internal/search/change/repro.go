@@ -125,6 +125,8 @@ func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Buil
 			result.Failing, shown = cmp.Or(result.Failing, &test), trial.FailedOtherwise
 		case shown == trial.Failed:
 			result.Failing = &test
+		case finding.Unreadable(made.Run, made.Report) && result.Failing == nil:
+			return Result{Reason: "This build's final reads fail, so it may have lost that data."}, nil
 		case shown == trial.Passed && need.NeedsWork && !t.anywhere && len(t.Missed(made.Run)()) > 0:
 			missed, shown = t.Missed(made.Run)(), trial.Inconclusive
 		}

@@ -128,6 +128,8 @@ func (t *test) noteSameSeed(own trial.Outcome) {
 		t.tally.failedWith, t.examples[result], t.failedAtOnce = with, own, true
 	case trial.FailedOtherwise:
 		t.tally.otherWith, t.examples[result] = with, own
+	case trial.Unreadable:
+		t.tally.unreadableWith, t.examples[result] = with, own
 	}
 }
 
@@ -163,7 +165,7 @@ func (c *Comparison) print(p *trial.Pool, n counts, result Result) {
 	suggest := func(label string, args ...string) {
 		_ = terminal.PrintCommand(p.Out, label, shell.Rift(args...)) // like the other lines
 	}
-	if n.around > 0 && !n.violated() && !n.exhausted {
+	if n.around > 0 && !n.violated() && n.unreadableWith == "" && !n.exhausted {
 		line := fmt.Sprintf("with other faults around the run's: The violation does not occur in %s", tries(n.around))
 		if n.untried > 0 {
 			line += fmt.Sprintf("; the limit left out at least %d more", n.untried)

@@ -27,7 +27,7 @@ func (g Guard) Check(ctx context.Context, p *trial.Pool, b *trial.Build) (Result
 	if err != nil {
 		return Result{}, err
 	}
-	if result := t.Classify(own); result == trial.Failed || result == trial.FailedOtherwise {
+	if result := t.Classify(own); result != trial.Passed && result != trial.Inconclusive {
 		err = t.keep(ctx, result, own, g.Test)
 		t.noteSameSeed(t.examples[result])
 		return t.result(t.count().decide(g.Tries)), err

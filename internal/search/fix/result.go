@@ -69,6 +69,8 @@ func (t *test) result(outcome Outcome, reason string) Result {
 	example := t.examples[trial.FailedOtherwise]
 	if outcome == NotFixed {
 		example = t.examples[trial.Failed]
+	} else if outcome == Unknown && c.whenUnreadable() != "" {
+		example = t.examples[trial.Unreadable]
 	} else if outcome == Unknown && c.inconclusive > c.passed {
 		example = t.examples[trial.Inconclusive]
 	}

@@ -1,6 +1,7 @@
 package fix
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -94,6 +95,8 @@ func (t *test) learn(ctx context.Context, v Variation, made trial.Outcome) error
 		t.tally.failedWith = v.What
 	case trial.FailedOtherwise:
 		t.tally.otherWith = v.What
+	case trial.Unreadable:
+		t.tally.unreadableWith = cmp.Or(t.tally.unreadableWith, v.What)
 	case trial.Passed:
 		t.tally.around++
 	default:

@@ -36,6 +36,8 @@ type tally struct {
 
 	// How a run that is not among the tries differed, if it had the bug's violation or another.
 	failedWith, otherWith string
+	// unreadableWith says the same of the first one whose data could not be read.
+	unreadableWith string
 
 	around    int    // variations that the new build passed
 	untried   int    // variations beyond the limit
@@ -48,6 +50,14 @@ func (t *tally) violated() bool {
 	return t.failedWith != "" || t.otherWith != "" || slices.ContainsFunc(t.new, func(one try) bool {
 		return one.result == trial.Failed || one.result == trial.FailedOtherwise
 	})
+}
+
+// whenUnreadable says in which run the new build's data could not be read, or returns "".
+func (t *tally) whenUnreadable() string {
+	if t.unreadableWith == "" && slices.ContainsFunc(t.new, func(one try) bool { return one.result == trial.Unreadable }) {
+		return "with other timing"
+	}
+	return t.unreadableWith
 }
 
 // counts sums up a tally.
@@ -74,7 +84,7 @@ func (t *tally) count() counts {
 		case one.result == trial.FailedOtherwise:
 			c.other++
 			continue
-		case one.result == trial.Inconclusive:
+		case one.result == trial.Inconclusive, one.result == trial.Unreadable:
 			c.inconclusive++
 			continue
 		case one.result == trial.Failed:
@@ -140,6 +150,8 @@ func (c counts) decide(wanted int) (Outcome, string) {
 		return OtherViolation, other
 	case other != "":
 		return FixedBut, other + " " + c.odds()
+	case c.whenUnreadable() != "":
+		return Unknown, fmt.Sprintf("The new build's final reads fail %s. It may have lost that data.", c.whenUnreadable())
 	case len(c.new) > 0 && (c.passed == 0 || 2*c.passed < wanted || wanted == 0 && c.oldFailed < proof && c.untested > c.passed):
 		return Unknown, c.whyUntested()
 	case c.spared != "":

@@ -13,12 +13,13 @@ type sixtyTries struct{ Subject }
 func (sixtyTries) Limits() Limits { return Limits{Tries: 60} }
 
 // compare returns a comparison once it has reached its goal. Each letter of old and new is the
-// result of a try, and the last repeats: passed, failed, other violation, no verdict, or untested.
+// result of a try, and the last repeats: passed, failed, other violation, no verdict, untested, or
+// hidden by failing reads.
 func compare(cluster, old, new string) counts {
 	met, missed := func() []string { return nil }, func() []string { return []string{`got the kill fault while syncing "log"`} }
 	tries := map[byte]try{
 		'p': {trial.Passed, met}, 'f': {trial.Failed, met}, 'o': {trial.FailedOtherwise, met},
-		'?': {trial.Inconclusive, met}, 'u': {trial.Passed, missed},
+		'?': {trial.Inconclusive, met}, 'u': {trial.Passed, missed}, 'h': {trial.Unreadable, met},
 	}
 	t := &test{Subject: sixtyTries{}, original: history.Test{Cluster: cluster}}
 	if old != "" {
@@ -48,6 +49,9 @@ func TestAComparisonStopsOnceTheAnswerIsKnown(t *testing.T) {
 		{sim, "f", "op", FixedBut, 8, "another violation in 1 of 8 tries"},
 		{sim, "f", "o", OtherViolation, 6, "another violation in 6 of 6 tries"},
 		{sim, "f", "?", Unknown, 6, "no verdict in 6 of 6 tries"},
+		{sim, "f", "h", Unknown, 6, "final reads fail with other timing"},
+		{sim, "f", "php", Unknown, 21, "final reads fail with other timing"},
+		{sim, "f", "hf", NotFixed, 2, "the new one 1 of 1"},
 		{sim, "f", "u", Unknown, 6, `never got the kill fault while syncing "log"`},
 		{sim, "f", "ppu", Unknown, 56, `In 54 of 56 tries, the new build never got the kill fault`},
 		{sim, "p", "p", Unknown, 20, "That may be chance"},

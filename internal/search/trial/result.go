@@ -16,6 +16,7 @@ const (
 	Passed
 	Failed          // it has one of them
 	FailedOtherwise // it has only other violations
+	Unreadable      // it has no violation, but data that cannot be read may hide one
 )
 
 // Classify returns what a report shows about some symptoms. A shrunk run has too few operations for

@@ -32,6 +32,15 @@ func TestAReplayTestsAFix(t *testing.T) {
 	}
 }
 
+func TestABuildThatRefusesToReadWhatItLostIsNotFixed(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := e2e.CrashStore(t, "log", "sync-first")
+	dir, hiding := lostWrite(t, file), filepath.Join(filepath.Dir(file), "hiding")
+	e2e.Rebuild(t, hiding, `"404 Not Found"`, `(key[0] == 'd' ? "503 Service Unavailable" : "404 Not Found")`) // the workload's keys
+	e2e.Expect(t, e2e.ExitUnknown, "final reads fail with the same seed", "replay", dir, "--bin", hiding, "--store", t.TempDir(), "--times", "1")
+}
+
 // lostWrite returns a short run in which a store that syncs too early loses its last write.
 func lostWrite(t *testing.T, file string) (dir string) {
 	t.Helper()

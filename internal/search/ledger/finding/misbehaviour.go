@@ -48,6 +48,15 @@ func Misbehaviour(run *history.Run, report checker.Report) (all []Failure) {
 	return all
 }
 
+// Unreadable reports whether the store has misbehaved in a run, and has left final reads
+// unanswered. The checkers cannot see whether it has lost that data.
+func Unreadable(run *history.Run, report checker.Report) bool {
+	hasUnread := func(r checker.Result) bool {
+		return slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return a.Kind == unreadable })
+	}
+	return slices.ContainsFunc(report.Results, hasUnread) && len(Misbehaviour(run, report)) > 0
+}
+
 // explains reports whether another sighting of the same run is only a consequence of this one.
 func (s sighting) explains(other sighting) bool {
 	switch other.Anomaly {

@@ -38,9 +38,13 @@ func TestMisbehaviourIsWhatNothingExcuses(t *testing.T) {
 		{"kill", []checker.Result{lost, down(verdict.Allowed)}, ""},
 		{"kill", []checker.Result{lost, down(verdict.Unsure)}, ""},
 	} {
-		found := Misbehaviour(&history.Run{Evidence: []history.Evidence{faultAt(1, c.fault)}}, checker.NewReport(c.results, nil))
+		run, report := &history.Run{Evidence: []history.Evidence{faultAt(1, c.fault)}}, checker.NewReport(c.results, nil)
+		found := Misbehaviour(run, report)
 		if got := lists.Join(found, "; ", func(f Failure) string { return fmt.Sprint(f.Symptom, f.Output) }); got != c.want {
 			t.Errorf("after %s, %+v shows %q, want %q", c.fault, c.results, got, c.want)
+		}
+		if got := Unreadable(run, report); got != (c.want != "" && c.results[0].Checker == lost.Checker) {
+			t.Errorf("after %s, Unreadable of %+v is %t", c.fault, c.results, got)
 		}
 	}
 }

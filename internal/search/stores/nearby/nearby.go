@@ -37,7 +37,11 @@ func (*Subject) Renew(t history.Test) history.Test { return t }
 
 // Classify implements [fix.Subject].
 func (t *Subject) Classify(made trial.Outcome) trial.Result {
-	return trial.Classify(made.Report, t.symptoms)
+	result := trial.Classify(made.Report, t.symptoms)
+	if result != trial.Failed && finding.Unreadable(made.Run, made.Report) {
+		return trial.Unreadable
+	}
+	return result
 }
 
 // Limits implements [fix.Subject].
