@@ -92,12 +92,12 @@ func (s *Soak) whyUnguarded() string {
 func Key(g Group) string { return cmp.Or(g.ID, g.What) }
 
 // Settings returns those flags of a soak that decide what its store must withstand. With others,
-// the test of one of its findings may raise a false alarm.
-func Settings(s *Soak) string {
+// the test of one of its findings may raise a false alarm. It ignores the flags named in except.
+func Settings(s *Soak, except ...string) string {
 	given := lists.Filter([]string{
 		"set", "bug", "nodes", "disk", "durable-after", "keep-quorum", "liveness", "consistency-model", "model-arg", "op-timeout", "pace",
 		"engine", "upgrade", "upgrade-from",
-	}, func(name string) bool { return s.Flags[name] != "" })
+	}, func(name string) bool { return s.Flags[name] != "" && !slices.Contains(except, name) })
 	return lists.Join(given, " ", func(name string) string { return "--" + name + "=" + s.Flags[name] })
 }
 

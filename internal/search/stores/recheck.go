@@ -3,12 +3,16 @@ package stores
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/cli/shell"
 	"rift/internal/base/lists"
+	"rift/internal/prose"
 	"rift/internal/search/change"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
@@ -25,15 +29,9 @@ func (s *Subject) rechecks(own trial.Build) (all []soak.Recheck, err error) {
 	if s.series.Cluster != history.Simulated {
 		return nil, nil
 	}
-	if s.part.Has(1) && ledger.Settings(s.record) == "" {
-		cases, err := regression.CasesOf(own.SystemFile)
-		if err != nil {
+	if s.part.Has(1) {
+		if all, err = s.recheckCases(own); err != nil {
 			return nil, err
-		}
-		for _, path := range slices.Sorted(maps.Keys(cases)) {
-			if !s.record.Scope.NamedKinds && !s.record.Scope.NamedWorkloads || s.allows(cases[path].Test, own) {
-				all = append(all, s.series.recheckCase(path, cases[path], own))
-			}
 		}
 	}
 	isOpen := func(e ledger.EarlierFinding) bool { return e.FixedIn == "" }
@@ -44,6 +42,31 @@ func (s *Subject) rechecks(own trial.Build) (all []soak.Recheck, err error) {
 		if r := s.renewed(e); s.allows(r.Test, own) {
 			all = append(all, s.series.recheckFinding(e, r, own))
 		}
+	}
+	return all, nil
+}
+
+// recheckCases returns the rechecks of the store's regression cases, and records which cases the
+// soak's flags rule out.
+func (s *Subject) recheckCases(own trial.Build) (all []soak.Recheck, err error) {
+	cases, err := regression.CasesOf(own.SystemFile)
+	if err != nil {
+		return nil, err
+	}
+	r, o := s.record, s.series.Options
+	var skipped, dirs []string
+	for _, path := range slices.Sorted(maps.Keys(cases)) {
+		t := cases[path].Test
+		sameStore := ledger.Settings(r, "nodes") == "" && (!o.Fixed.Nodes || o.Nodes == t.Nodes)
+		if sameStore && (!r.Scope.NamedKinds && !r.Scope.NamedWorkloads || s.allows(t, own)) {
+			all = append(all, s.series.recheckCase(path, cases[path], own))
+		} else {
+			skipped, dirs = append(skipped, path), lists.AddOnce(dirs, filepath.Dir(path))
+		}
+	}
+	if len(skipped) > 0 {
+		r.LeftOut = lists.AddOnce(r.LeftOut, fmt.Sprintf("Regression cases that this soak's flags rule out: %s. `%s` runs them.",
+			prose.FirstFew(skipped, ledger.MaxShown), shell.Rift(append([]string{"regress"}, dirs...)...)))
 	}
 	return all, nil
 }

@@ -81,6 +81,12 @@ func TestAFailureBecomesATestThatSurvivesRebuilds(t *testing.T) {
 	e2e.Rebuild(t, filepath.Join(p.dir, "kv"), "records++;", "records++, usleep(700);")
 	p.expect(e2e.ExitInvalid, "expected no violation", regress...)
 	p.expect(e2e.ExitFailed, "expected no violation", adopt...)
+
+	// A soak runs the case unless its flags rule that out, and then it says so. Its own run is too
+	// short for a verdict.
+	soak := []string{"soak", "kv.yaml", "--cluster", "sim", "--runs", "1", "--run-time", "500ms", "--seed", "1"}
+	p.expect(e2e.ExitInvalid, "recheck  ✗ regressions/", append(soak, "--store", "same", "--nodes", "1")...)
+	p.expect(e2e.ExitUnknown, "flags rule out: regressions/", append(soak, "--store", "other", "--workloads", "register", "--nemesis", "kill")...)
 }
 
 // TestABugThatHasOnlyMovedIsNotFixed has a store that empties its log before it has a new one. The
