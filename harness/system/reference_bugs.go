@@ -196,11 +196,10 @@ at 1s every 6s clock leader skew=bump offset=1m for 3s
 			Workload: "set", Nemesis: []string{"kill"}, Checker: "recovery",
 		},
 		{
+			// A node that has just synced may save the writes, so this takes several tries. Other
+			// faults would crowd some out where nodes are slow to restart.
 			Name: "no-fsync", Doc: "writes are acknowledged before the log is durable",
-			Workload: "set", Checker: "set", Plan: `
-at 2s every 10s power minority loss=all for 3s
-at 7s every 10s power all loss=all for 1s
-`,
+			Workload: "set", Checker: "set", Plan: "at 2s every 10s power all loss=all for 1s",
 		},
 		{
 			// Data that could not be synced are in the files until the power fails. A healthy node
