@@ -259,9 +259,10 @@ func (Sharded) Bugs() []harness.Bug {
 			Workload: "set", Nemesis: []string{"reshard"}, Checker: "set",
 		},
 		{
-			// Keys are deleted when their time is over.
+			// Keys are deleted when their time is over. Not every merge reveals the bug, so moves
+			// must not take their place.
 			Name: "merge-resurrect", Doc: "merging shards of two groups resurrects deleted keys",
-			Workload: "ttl", Nemesis: []string{"reshard"}, Checker: "ttl",
+			Workload: "ttl", Nemesis: []string{"reshard:split+merge"}, Checker: "ttl",
 		},
 	}
 }
