@@ -107,6 +107,7 @@ func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Buil
 	}
 	var seen finding.Rate
 	var missed []string
+	var unreadable bool
 	for n := 0; n <= need.Tries && result.Verdict == checker.Unknown && n <= few+2*seen.Tries; n++ { // most must count
 		p.Showf("try %d; so far, %d have failed", n+1, seen.Failed)
 		test, err := t.nthOf(ctx, r, b, n)
@@ -125,8 +126,8 @@ func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Buil
 			result.Failing, shown = cmp.Or(result.Failing, &test), trial.FailedOtherwise
 		case shown == trial.Failed:
 			result.Failing = &test
-		case finding.Unreadable(made.Run, made.Report) && result.Failing == nil:
-			return Result{Reason: "This build's final reads fail, so it may have lost that data."}, nil
+		case finding.Unreadable(made.Run, made.Report): // a later try may still show the failure
+			unreadable, shown = true, trial.Inconclusive
 		case shown == trial.Passed && need.NeedsWork && !t.anywhere && len(t.Missed(made.Run)()) > 0:
 			missed, shown = t.Missed(made.Run)(), trial.Inconclusive
 		}
@@ -136,7 +137,10 @@ func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Buil
 		result.Verdict = need.verdict(oddsOf(seen, usual))
 	}
 	result.Reason = reasonOf(seen, r.Rate)
-	if result.Verdict == checker.Unknown && len(missed) > 0 {
+	switch {
+	case result.Verdict != checker.Invalid && unreadable:
+		result.Verdict, result.Reason = checker.Unknown, "This build's final reads fail, so it may have lost that data."
+	case result.Verdict == checker.Unknown && len(missed) > 0:
 		result.Reason = fmt.Sprintf("This build never %s, which the failure needs.", missed[0])
 	}
 	return result, nil

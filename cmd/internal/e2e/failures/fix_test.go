@@ -41,6 +41,28 @@ func TestABuildThatRefusesToReadWhatItLostIsNotFixed(t *testing.T) {
 	e2e.Expect(t, e2e.ExitUnknown, "final reads fail with the same seed", "replay", dir, "--bin", hiding, "--store", t.TempDir(), "--times", "1")
 }
 
+// TestOneUnreadableTryDoesNotEndABisection has builds that refuse to read lost data in half of
+// their runs, depending on the timing. One of the two does so with the run's own seed.
+func TestOneUnreadableTryDoesNotEndABisection(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := e2e.CrashStore(t, "log", "sync-first")
+	dir, build := lostWrite(t, file), filepath.Join(filepath.Dir(file), "build")
+	const coin = `({ static struct timespec first; if (!first.tv_sec) clock_gettime(CLOCK_REALTIME, &first); __builtin_parity(first.tv_nsec); })`
+	for _, c := range []struct {
+		refuses string
+		exit    int
+		want    string
+	}{
+		{coin, e2e.ExitInvalid, "✗ BAD"},
+		{"!" + coin, e2e.ExitInvalid, "✗ BAD"},
+		{"1", 125, "? SKIP  This build's final reads fail"},
+	} {
+		e2e.Rebuild(t, build, `"404 Not Found"`, `(key[0] == 'd' && `+c.refuses+` ? "503 Service Unavailable" : "404 Not Found")`)
+		e2e.Expect(t, c.exit, c.want, "bisect", dir, "--system", file, "--bin", build, "--store", t.TempDir())
+	}
+}
+
 // lostWrite returns a short run in which a store that syncs too early loses its last write.
 func lostWrite(t *testing.T, file string) (dir string) {
 	t.Helper()
