@@ -76,9 +76,6 @@ func Confirm(ctx context.Context, p *trial.Pool, c Comparison) (checker.Verdict,
 		return checker.Unknown, err
 	}
 	result := t.result(t.count().decide(0))
-	if caveat := t.Caveat(); result.Outcome == Fixed && caveat != "" {
-		result.Reason += " " + caveat
-	}
 	record.setResult(result, c, own.Run)
 	record.save(p.Err, c.Run)
 	c.print(p, t.count(), result)

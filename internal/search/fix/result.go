@@ -66,6 +66,9 @@ func (t *test) result(outcome Outcome, reason string) Result {
 	c := t.count()
 	r := Result{Outcome: outcome, Reason: reason, Old: Rate{c.oldFailed, c.oldTries}, New: Rate{c.failed, c.failed + c.passed}}
 	r.SameSeed = t.failedAtOnce
+	if caveat := t.Caveat(); outcome == Fixed && caveat != "" {
+		r.Reason += " " + caveat
+	}
 	example := t.examples[trial.FailedOtherwise]
 	if outcome == NotFixed {
 		example = t.examples[trial.Failed]

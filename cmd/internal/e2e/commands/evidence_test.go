@@ -179,6 +179,12 @@ func TestAFixHasAWarningOnlyIfTheFailureNamesNoTest(t *testing.T) {
 		if strings.Contains(out, "The failure names no test") != want {
 			t.Errorf("the old build %s; want a warning: %t, got\n%s", old, want, out)
 		}
+		cases := t.TempDir()
+		e2e.Match(t, e2e.ExitValid, []string{"adopt", dir, "--into", cases}, "rift regress")
+		out = e2e.Match(t, e2e.ExitValid, []string{"regress", cases, "--store", store}, "✓")
+		if strings.Contains(out, "The failure names no test") != want {
+			t.Errorf("the old build %s; want a warning for its case: %t, got\n%s", old, want, out)
+		}
 	}
 }
 
