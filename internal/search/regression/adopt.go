@@ -29,7 +29,7 @@ import (
 // AdoptOptions are the flags of 'rift adopt', whose help explains them.
 type AdoptOptions struct {
 	Name    string // --as; empty: the bugs or the workload, and the seed
-	Into    string
+	Into    string // empty: [Dir] in a checkout of Rift, or else ./regressions
 	Program string // --bin
 	Mended  bool
 	Force   bool
@@ -97,7 +97,7 @@ func AdoptArgs(run *history.Run, program string) []string {
 	if program != "" {
 		args = append(args, "--bin", program)
 	}
-	o := AdoptOptions{Into: Dir}.forTest(run.Test)
+	o := AdoptOptions{}.forTest(run.Test)
 	const maxNames = 100
 	var as []string
 	for name, n := o.Name, 2; ; n++ {
@@ -276,7 +276,7 @@ func copySystem(run, to string) (string, error) {
 
 // forTest returns the options with their defaults for a test.
 func (o AdoptOptions) forTest(t history.Test) AdoptOptions {
-	if o.Into == Dir && !InCheckout() && t.Engine == history.Native {
+	if o.Into = cmp.Or(o.Into, Dir); o.Into == Dir && !InCheckout() && t.Engine == history.Native {
 		o.Into = userDir
 	}
 	o.Name = cmp.Or(o.Name, defaultName(t))

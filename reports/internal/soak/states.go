@@ -53,7 +53,7 @@ func (s summary) states() (lines []string) {
 		if setup.Problem != "" {
 			lines = append(lines, fmt.Sprintf("Incomplete: %s, because %s", setup.Name, setup.Problem))
 		} else if setup.KillsOnly {
-			lines = append(lines, fmt.Sprintf("Without power failures: %s, because they are not promised, or an ordinary one caused a violation", setup.Name))
+			lines = append(lines, fmt.Sprintf("Only kills were tried for %s. Either the store does not promise to survive power failures, or the first one caused a violation.", setup.Name))
 		}
 	}
 	frees := false

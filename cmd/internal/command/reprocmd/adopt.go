@@ -50,7 +50,7 @@ Cases go into ./regressions. In a checkout of Rift, they go where
 	}
 	f := c.Flags()
 	f.StringVar(&o.Name, "as", "", "name of the test case (default: the bugs or the workload, plus the seed)")
-	f.StringVar(&o.Into, "into", regression.Dir, "directory of the test cases")
+	f.StringVar(&o.Into, "into", "", "directory of the test cases (default: regressions, except in a checkout of Rift)")
 	f.StringVar(&o.Program, "bin", "", programHelp)
 	f.BoolVar(&o.Mended, "mended", false, "the bug is fixed: require that the case shows no violation")
 	f.BoolVar(&o.Force, "force", false, "overwrite a test case with the same name")
