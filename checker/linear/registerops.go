@@ -85,7 +85,7 @@ func registerOps(v timeline.View, spans []timeline.Span) (ops []regOp, values in
 
 // halves splits a two-element JSON array.
 func halves(b json.RawMessage) (first, second json.RawMessage, ok bool) {
-	if n := len(b); n > 2 && b[0] == '[' && !bytes.ContainsAny(b[1:n-1], "[{\" ") {
+	if n := len(b); n > 2 && b[0] == '[' && b[n-1] == ']' && !bytes.ContainsAny(b[1:n-1], "[{\" \t\r\n") {
 		first, second, ok = bytes.Cut(b[1:n-1], []byte(","))
 		return first, second, ok && bytes.IndexByte(second, ',') < 0
 	}

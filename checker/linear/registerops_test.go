@@ -9,7 +9,10 @@ import (
 
 // FuzzHalves holds the quick way of reading a cas's values against the plain one.
 func FuzzHalves(f *testing.F) {
-	for _, s := range []string{`[1,2]`, `[null,"a b"]`, `["\u0041",[1,2]]`, `[1]`, `[1,2,3]`, `{}`, `7`, `[ 1 , -2.5 ]`, `[[1,2],{"a":[3]}]`, `[]`} {
+	for _, s := range []string{
+		`[1,2]`, `[null,"a b"]`, `["\u0041",[1,2]]`, `[1]`, `[1,2,3]`, `{}`, `7`, `[ 1 , -2.5 ]`, `[[1,2],{"a":[3]}]`, `[]`,
+		"[0,0] ", "[0,0]\n", "[1\t,\r\nnull]",
+	} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
