@@ -128,6 +128,8 @@ func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Buil
 			result.Failing = &test
 		case finding.Unreadable(made.Run, made.Report): // a later try may still show the failure
 			unreadable, shown = true, trial.Inconclusive
+		case made.Report.Verdict == checker.Invalid && finding.LacksFinalReads(made.Report): // another bug may hide it
+			shown = trial.Inconclusive
 		case shown == trial.Passed && need.NeedsWork && !t.anywhere && len(t.Missed(made.Run)()) > 0:
 			missed, shown = t.Missed(made.Run)(), trial.Inconclusive
 		}

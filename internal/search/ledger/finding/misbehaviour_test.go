@@ -21,6 +21,7 @@ func faultAt(second time.Duration, kind string) history.Evidence {
 
 func TestMisbehaviourIsWhatNothingExcuses(t *testing.T) {
 	lost := checker.Result{Checker: "final-reads", Anomalies: []checker.Anomaly{{Kind: unreadable, Breaks: []history.Guarantee{history.WritesSurvive}}}}
+	unread := checker.Result{Checker: lost.Checker} // no read was attempted
 	exit := checker.Result{Checker: nodeLogs, Category: verdict.Crash, Anomalies: []checker.Anomaly{{Kind: plainExit, Steps: []string{"n1: error: no quorum", "n1: bye"}}}}
 	down := func(excuse verdict.Excuse) checker.Result {
 		return checker.Result{Checker: recovery, Category: verdict.Outage, Anomalies: []checker.Anomaly{{Kind: "no-recovery", Excuse: excuse}}}
@@ -35,6 +36,8 @@ func TestMisbehaviourIsWhatNothingExcuses(t *testing.T) {
 		{"bit-flip", []checker.Result{lost}, ""},
 		{"kill", []checker.Result{exit}, "node-logs (unexpected-exit) [n1: error: no quorum]"},
 		{"kill", []checker.Result{lost, down("")}, "recovery (no-recovery) []"},
+		{"kill", []checker.Result{unread, down("")}, "recovery (no-recovery) []"},
+		{"kill", []checker.Result{unread, down(verdict.Allowed)}, ""},
 		{"kill", []checker.Result{lost, down(verdict.Allowed)}, ""},
 		{"kill", []checker.Result{lost, down(verdict.Unsure)}, ""},
 	} {
