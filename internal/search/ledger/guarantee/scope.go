@@ -29,6 +29,8 @@ type Scope struct {
 	Stateless  bool `json:"stateless,omitempty"`
 	// SkipsStates means that the flags or the engine keep the soak from trying each crash state.
 	SkipsStates bool `json:"skips_states,omitempty"`
+	// OnlyStates means that it tries nothing else, because of --crash-states.
+	OnlyStates bool `json:"only_states,omitempty"`
 	// FixedFaults means that --nemesis decides the faults of all runs, so none is for a checklist.
 	FixedFaults bool `json:"fixed_faults,omitempty"`
 	// NamedKinds and NamedWorkloads mean that the user has chosen them.
@@ -135,6 +137,8 @@ func (s Scope) rulesOutClass(c faultclass.Class) obstacle {
 		return obstacle{"The system file has no admin operations.", "Add `admin` or `members` to it."}
 	case c == faultclass.Network && s.Nodes == 1, c == faultclass.Damage && s.Nodes < 3:
 		return obstacle{"These faults need more nodes.", "Test a cluster of three or more."}
+	case s.OnlyStates && !faultclass.OfFiles.Has(c):
+		return obstacle{"--crash-states leaves these faults out.", "Run the soak without that flag."}
 	case s.hasOnlyTemplates():
 		return obstacle{"Test templates get only mild faults by default.", "List others under `survives` in the system file."}
 	}
