@@ -209,7 +209,7 @@ func (a *adoption) guard(ctx context.Context, file string, symptoms []finding.Sy
 // write saves a case, with the path of its system file relative to it.
 func (a *adoption) write(c Case, path string) (err error) {
 	if a.alone {
-		kept := strings.TrimSuffix(path, ".json") + ".system"
+		kept := strings.TrimSuffix(path, ".json") + systemSuffix
 		if c.Test.SystemFile, err = copySystem(a.run.Dir, kept); err != nil {
 			return fmt.Errorf("save the system of %s: %w", a.run.Dir, err)
 		}

@@ -7,14 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/base/cli/usage"
 	"rift/internal/base/lists"
 	"rift/internal/search/fix"
 	"rift/internal/search/ledger/finding"
@@ -71,28 +69,6 @@ func Read(path string) (Case, error) {
 		e.TypedIn = filepath.Join(filepath.Dir(path), e.TypedIn)
 	}
 	return c, err
-}
-
-// CasesOf returns the cases that guard a system file against fixed bugs, by their paths. It looks
-// where `rift adopt` puts them, and in a directory of that name beside the file.
-func CasesOf(systemFile string) (map[string]Case, error) {
-	cases, dirs := make(map[string]Case), []string{userDir}
-	if beside := filepath.Join(filepath.Dir(systemFile), userDir); !runspec.SameFile(beside, userDir) {
-		dirs = append(dirs, beside)
-	}
-	for _, dir := range dirs {
-		names, _ := fs.Glob(os.DirFS(dir), "*.json") // the pattern is valid
-		for _, name := range names {
-			c, err := Read(filepath.Join(dir, name))
-			if _, damaged := errors.AsType[*json.SyntaxError](err); damaged { // other JSON may be the project's own
-				return nil, usage.Errorf("%w; repair it or remove it", err)
-			}
-			if err == nil && runspec.SameFile(c.Test.SystemFile, systemFile) && c.Violation == (history.Violation{}) {
-				cases[filepath.Join(dir, name)] = c
-			}
-		}
-	}
-	return cases, nil
 }
 
 // Program describes what the nodes of a case run, given its --bin, or returns "" if it has no file.

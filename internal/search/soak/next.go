@@ -43,7 +43,8 @@ func (s *Soak) next() (run Run, number int, mustFinish bool, err error) {
 		}
 	}
 	switch {
-	case s.wanted():
+	// The regression cases may have used up the time, but the verdict needs a run.
+	case s.wanted(), len(r.Rechecks) > 0 && len(r.Runs) == 0 && len(s.Subject.Sources()) > 0:
 		sources, earlier := s.Subject.Sources(), r.Runs
 		if len(sources) > 1 && s.Pool.Cluster != history.Simulated { // they divide only the time of real nodes
 			earlier = lists.Filter(earlier, s.onRealNodes)

@@ -47,28 +47,37 @@ func (s *Subject) rechecks(own trial.Build) (all []soak.Recheck, err error) {
 }
 
 // recheckCases returns the rechecks of the store's regression cases, and records which cases the
-// soak's flags rule out.
+// soak leaves out.
 func (s *Subject) recheckCases(own trial.Build) (all []soak.Recheck, err error) {
-	cases, err := regression.CasesOf(own.SystemFile)
+	cases, others, err := regression.CasesOf(own.SystemFile)
 	if err != nil {
 		return nil, err
 	}
 	r, o := s.record, s.series.Options
-	var skipped, dirs []string
+	settings := ledger.Settings(r, "nodes", "op-timeout", "pace") // a case has its own values of these
+	var skipped []string
 	for _, path := range slices.Sorted(maps.Keys(cases)) {
 		t := cases[path].Test
-		sameStore := ledger.Settings(r, "nodes") == "" && (!o.Fixed.Nodes || o.Nodes == t.Nodes)
+		sameStore := settings == "" && (!o.Fixed.Nodes || o.Nodes == t.Nodes)
 		if sameStore && (!r.Scope.NamedKinds && !r.Scope.NamedWorkloads || s.allows(t, own)) {
 			all = append(all, s.series.recheckCase(path, cases[path], own))
 		} else {
-			skipped, dirs = append(skipped, path), lists.AddOnce(dirs, filepath.Dir(path))
+			skipped = append(skipped, path)
 		}
 	}
-	if len(skipped) > 0 {
-		r.LeftOut = lists.AddOnce(r.LeftOut, fmt.Sprintf("Regression cases that this soak's flags rule out: %s. `%s` runs them.",
-			prose.FirstFew(skipped, ledger.MaxShown), shell.Rift(append([]string{"regress"}, dirs...)...)))
-	}
+	s.leaveOutCases("that this soak's flags rule out", skipped)
+	s.leaveOutCases("of other system files", others)
 	return all, nil
+}
+
+// leaveOutCases records that the soak does not run the cases at some paths.
+func (s *Subject) leaveOutCases(which string, paths []string) {
+	if len(paths) == 0 {
+		return
+	}
+	dirs := slices.Compact(slices.Sorted(slices.Values(lists.Map(paths, filepath.Dir))))
+	s.record.LeftOut = lists.AddOnce(s.record.LeftOut, fmt.Sprintf("Regression cases %s: %s. `%s` runs them.",
+		which, prose.FirstFew(paths, ledger.MaxShown), shell.Rift(append([]string{"regress"}, dirs...)...)))
 }
 
 // renewed returns an earlier finding's reproducer with what the system file says today. An option

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -65,9 +64,10 @@ func (a app) regressCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "regress CASE...",
 		Short: "Run the regression tests that 'rift adopt' has saved",
-		Long: `Simulates each case, or each one in a directory. The case of a fixed bug puts the
-build to the same test as 'rift replay --bin'. If it fails, Rift keeps that run
-under --store. A case with a planted bug also runs without the bug.
+		Long: `Simulates each case, or each one in a directory and its subdirectories. The case
+of a fixed bug puts the build to the same test as 'rift replay --bin'. If it
+fails, Rift keeps that run under --store. A case with a planted bug also runs
+without the bug.
 
 Exit codes:
   0  all cases passed
@@ -91,18 +91,17 @@ Exit codes:
 func (a app) regress(ctx context.Context, pool *trial.Pool, paths []string, program string) error {
 	var cases []string
 	for _, path := range paths {
-		entries, err := os.ReadDir(path)
-		before := len(cases)
-		for _, e := range entries {
-			if filepath.Ext(e.Name()) == ".json" {
-				cases = append(cases, filepath.Join(path, e.Name()))
-			}
-		}
-		if err != nil {
+		if info, err := os.Stat(path); err != nil || !info.IsDir() {
 			cases = append(cases, path)
-		} else if len(cases) == before {
+			continue
+		}
+		found, err := regression.Find(path)
+		if err != nil {
+			return fmt.Errorf("cannot read the test cases in %s: %w", path, err)
+		} else if len(found) == 0 {
 			return usage.Errorf("%s has no test cases; save one with `rift adopt`", path)
 		}
+		cases = append(cases, found...)
 	}
 	var failed error
 	var tested string

@@ -3,6 +3,7 @@ package failures
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,6 +40,23 @@ func TestABuildThatRefusesToReadWhatItLostIsNotFixed(t *testing.T) {
 	dir, hiding := lostWrite(t, file), filepath.Join(filepath.Dir(file), "hiding")
 	e2e.Rebuild(t, hiding, `"404 Not Found"`, `(key[0] == 'd' ? "503 Service Unavailable" : "404 Not Found")`) // the workload's keys
 	e2e.Expect(t, e2e.ExitUnknown, "final reads fail with the same seed", "replay", dir, "--bin", hiding, "--store", t.TempDir(), "--times", "1")
+}
+
+// TestABuildThatDoesNotRestartHidesTheBug covers a failed restart that is a violation, and one that
+// is none because a disk error came before it.
+func TestABuildThatDoesNotRestartHidesTheBug(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := e2e.CrashStore(t, "log", "sync-first")
+	hiding := filepath.Join(filepath.Dir(file), "hiding")
+	e2e.Rebuild(t, hiding, "tail_size = decode_all(b, start);", `if ((tail_size = decode_all(b, start)) > start) fail(name, "corrupt");`)
+	const power = "at 300ms power one loss=all for 20ms\n"
+	run := func(plan string) string {
+		return e2e.SimulatePlan(t, e2e.ExitInvalid, plan, file, "-w", "values", "--time", "320ms", "--rate", "200", "-c", "1", "--holds", "none")
+	}
+	e2e.Expect(t, e2e.ExitUnknown, "final reads fail with the same seed",
+		"replay", run("at 100ms before write:log* disk-error one error=short op=call for 1ms\n"+power), "--bin", hiding, "--store", t.TempDir(), "--times", "1")
+	e2e.Expect(t, 125, "another bug may hide it", "bisect", run(power), "--system", file, "--bin", hiding, "--store", t.TempDir())
 }
 
 // TestOneUnreadableTryDoesNotEndABisection has builds that refuse to read lost data in half of
@@ -109,6 +127,13 @@ func TestAFailureBecomesATestThatSurvivesRebuilds(t *testing.T) {
 	soak := []string{"soak", "kv.yaml", "--cluster", "sim", "--runs", "1", "--run-time", "500ms", "--seed", "1"}
 	p.expect(e2e.ExitInvalid, "recheck  ✗ regressions/", append(soak, "--store", "same", "--nodes", "1")...)
 	p.expect(e2e.ExitUnknown, "flags rule out: regressions/", append(soak, "--store", "other", "--workloads", "register", "--nemesis", "kill")...)
+	p.expect(e2e.ExitInvalid, "recheck  ✗ regressions/", append(soak, "--store", "patient", "--op-timeout", "2s")...)
+	p.write("copy.yaml", e2e.Read(t, file))
+	p.expect(e2e.ExitUnknown, "other system files: regressions/", slices.Concat([]string{"soak", "copy.yaml", "--store", "copy"}, soak[2:])...)
+
+	// A case that takes all of a soak's time does not leave it without a run.
+	p.write("kv.yaml", strings.Replace(e2e.Read(t, file), "sync-first", "none", 1))
+	p.expect(e2e.ExitValid, "recheck  ✓ regressions/", "soak", "kv.yaml", "--cluster", "sim", "--time", "1ms", "--jobs", "1", "--seed", "1", "--store", "brief")
 }
 
 // TestABugThatHasOnlyMovedIsNotFixed has a store that empties its log before it has a new one. The
