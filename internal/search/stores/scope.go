@@ -21,7 +21,7 @@ func (s *Subject) scope(system harness.System, kinds []string) *guarantee.Scope 
 		Kinds: []string{}, Workloads: s.series.Workloads, NamedKinds: len(o.Nemesis) > 0, NamedWorkloads: o.Fixed.Workload,
 		Nodes: s.series.MaxNodes(system), Unpromised: unpromised(system, o.Set), HasFile: !slices.Contains(runspec.ReferenceSystems, o.System),
 		FixedFaults: len(o.Nemesis) > 0 && len(s.items) == 0 && !s.series.OnWasm(), OnlyStates: s.series.OnlyStates,
-		Hits:        s.hits(), FailsOver: s.series.FailsOver(), KeepsQuorum: o.KeepQuorum, SkipsStates: o.Fixed.Time || s.series.OnWasm(),
+		Hits: s.hits(), FailsOver: s.series.FailsOver(), KeepsQuorum: o.KeepQuorum, SkipsStates: o.Fixed.Time || s.series.OnWasm(),
 	}
 	if c, ok := system.(*custom.System); ok {
 		scope.Survives, scope.KeepsQuorum = c.File().SurvivesEntries(), o.KeepQuorum || c.File().KeepQuorum && !o.Fixed.KeepQuorum
