@@ -5,6 +5,7 @@ GO           ?= go
 BIN          := bin
 RIFT         := $(BIN)/rift
 SCORE        := cmd/internal/dev/score
+CONSENSUS    := cmd/internal/dev/consensus
 E2E          := ./cmd/internal/e2e
 SYSTEMS_TIME ?= 60s
 CHAOS_TIME   ?= 30s
@@ -61,7 +62,7 @@ lint: ## run vet, staticcheck, gofumpt and the comment width check, and build fo
 	GOOS=darwin GOARCH=arm64 $(GO) build '-gcflags=all=-dwarf=false -N -l' ./cmd/rift ./cmd/clusterctl ./cmd/node
 	GOOS=linux GOARCH=arm64 $(GO) vet ./nemesis/vdso
 	$(GO) tool staticcheck ./...
-	staticcheck=$$($(GO) tool -n staticcheck) && for module in internal/stores harness/rifttest $(SCORE)/servers; do \
+	staticcheck=$$($(GO) tool -n staticcheck) && for module in internal/stores harness/rifttest $(SCORE)/servers $(CONSENSUS)/servers; do \
 	  (cd $$module && $(GO) vet ./... && $$staticcheck ./...) || exit 1; done
 	@unformatted=$$($(GO) tool gofumpt -l $$(git ls-files -co --exclude-standard '*.go')); \
 	  if [ -n "$$unformatted" ]; then echo "not gofumpt'ed:"; echo "$$unformatted"; exit 1; fi

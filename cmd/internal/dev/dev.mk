@@ -14,7 +14,7 @@ FAULT_TRIALS ?= 20
 FUZZ_TIME    ?= 20s
 BENCH_TIME   ?= 3x
 
-.PHONY: score cost races mistakes fixes isolation shortcuts restores suites changes ids fuzz coverage mutants bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test faults manual verdicts
+.PHONY: score consensus cost races mistakes fixes isolation shortcuts restores suites changes ids fuzz coverage mutants bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test faults manual verdicts
 
 suites: ## run other projects' tests on Linux and in the simulation, and compare: harness/sim/internal/kernel/README.md
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
@@ -57,6 +57,12 @@ $(BIN)/rift-%:
 score: build $(EARLIER:%=$(BIN)/rift-%) ## measure how soon a soak finds real and planted bugs: docs/internals/score.md
 	$(GO) run ./$(SCORE) -rift $(RIFT) $(EARLIER:%=-earlier $(BIN)/rift-%) -dir $(BIN)/score/results -jobs $(CORES) \
 	  $(LIST:%=-list %) $(if $(filter replication,$(LIST)),-cpu 5m) $(if $(QUICK),-seeds 1 -cpu 1m -controls 30s) $(SCORE_FLAGS)
+
+# One fixed release drops the mutants that fail without faults, so that all builds get the same ones.
+SCREENER := $(BIN)/rift-12d18f9b
+consensus: rift $(SCREENER) $(EARLIER:%=$(BIN)/rift-%) ## measure the share of mutants in two Raft libraries that a soak catches: cmd/internal/dev/consensus
+	$(GO) run ./$(CONSENSUS) -rift $(RIFT) $(EARLIER:%=-earlier $(BIN)/rift-%) -screener $(SCREENER) -dir $(BIN)/consensus \
+	  -jobs $(CORES) $(CONSENSUS_FLAGS)
 
 cost: rift $(EARLIER:%=$(BIN)/rift-%) ## measure what a trial costs, beside the same work without Rift: docs/internals/benchmarks.md
 	$(GO) run ./cmd/internal/dev/cost $(COST_FLAGS) $(RIFT) $(EARLIER:%=$(BIN)/rift-%)

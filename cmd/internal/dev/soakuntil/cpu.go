@@ -9,8 +9,10 @@ import (
 	"time"
 )
 
-// processCPU returns the CPU time of a running process and all its descendants, living or not. It
-// returns 0 on systems other than Linux.
+// CPU returns the CPU time of a running process and all its descendants, living or not. It returns
+// 0 on systems other than Linux.
+func CPU(pid int) time.Duration { return processCPU(strconv.Itoa(pid)) }
+
 func processCPU(pid string) (total time.Duration) {
 	const tick = 10 * time.Millisecond
 	stat, err := os.ReadFile(filepath.Join("/proc", pid, "stat"))

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
 	"time"
 
 	"rift/cmd/internal/dev/tool"
@@ -54,7 +53,7 @@ func (s Soak) Run(ctx context.Context, enough func(runs []reports.SoakRun, cpu t
 		case <-time.After(interval):
 			// A process that is being reaped may be missed, so the sum can dip.
 			r.refresh()
-			if cpu = max(cpu, processCPU(strconv.Itoa(cmd.Process.Pid))); enough(r.Runs, cpu) {
+			if cpu = max(cpu, CPU(cmd.Process.Pid)); enough(r.Runs, cpu) {
 				stop()
 				<-exited
 				return nil

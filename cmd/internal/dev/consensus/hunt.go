@@ -1,0 +1,119 @@
+package main
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+const (
+	falseAlarms = 3    // after which a group is given up
+	seedStep    = 1000 // from the seed of a false alarm to the next
+)
+
+// A find is the evidence that a mutant fails alone.
+type find struct {
+	cpu         time.Duration // of the soak, until the invalid run
+	dir, reason string
+}
+
+// A hunt finds out which mutants a soak catches, and soaks many of them at once to save time.
+type hunt struct {
+	tester
+	limit  time.Duration // for each soak
+	shared bool          // the limit is for all soaks and repeats together
+	usual  []string      // the mutants that are infected even without faults
+	logf   func(format string, args ...any)
+
+	found    map[string]find
+	infected map[string]bool
+	aside    []string  // the mutants that have been taken out of their groups, in order
+	alarms   []failure // invalid runs in which no mutant was infected
+}
+
+// A group is a set of mutants that share a soak.
+type group struct {
+	search
+	puzzles, alarms int // failures that did not recur, and false alarms
+}
+
+// run soaks a group until each of its mutants is found or set aside, or has been through a soak
+// without a failure. After a failure the soak begins again, so no mutant pays for another's.
+func (h *hunt) run(ctx context.Context, ids []string, seed int) error {
+	for g := (group{search: search{On: ids, Seed: seed}}); len(g.On) > 0 && g.alarms < falseAlarms && h.limit > 0; {
+		g.Limit, g.Patient = h.limit, g.Patient || len(g.On) == 1
+		result, err := h.soak(ctx, g.search)
+		if err != nil {
+			return err
+		}
+		h.charge(result.CPU)
+		for id := range result.Infected {
+			h.infected[id] = true
+		}
+		h.logf("%d on: %d valid and %d unknown runs in %.0f s%s", len(g.On), result.Valid, result.Unknown, result.CPU.Seconds(), result.Failure.summary())
+		if result.Failure == nil {
+			break
+		}
+		if err := h.resolve(ctx, &g, result); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// finish soaks the mutants that have been set aside. Each such group is smaller than the last.
+func (h *hunt) finish(ctx context.Context, seed int) error {
+	for done := 0; done < len(h.aside); {
+		ids := slices.Clone(h.aside[done:min(done+mostOn, len(h.aside))])
+		if err := h.run(ctx, ids, seed); err != nil {
+			return err
+		}
+		done += len(ids)
+	}
+	return nil
+}
+
+func (h *hunt) charge(cpu time.Duration) {
+	if h.shared {
+		h.limit -= cpu
+	}
+}
+
+// resolve accounts for the failure of a group's soak, and changes the group so that the next soak
+// gets further.
+func (h *hunt) resolve(ctx context.Context, g *group, result soaked) error {
+	f := *result.Failure
+	if len(f.Infected) == 0 {
+		h.logf("no mutant was infected in that run")
+		h.alarms, g.alarms, g.Seed = append(h.alarms, f), g.alarms+1, g.Seed+seedStep
+		return nil
+	}
+	b, suspects := blame{hunt: h, failure: f}, h.rank(result)
+	culprit, recurred := suspects[0], true
+	switch {
+	case f.Stalled && b.recurs(ctx, nil, 0): // it is only a long run
+		g.Patient = true
+		return nil
+	case len(g.On) == 1:
+		b.proof = f.Dir
+	default:
+		culprit, recurred = b.narrow(ctx, suspects)
+	}
+	leaving := []string{culprit}
+	switch {
+	case b.err != nil:
+		return b.err
+	case b.proof != "":
+		h.logf("one of %d infected mutants fails alone", len(suspects))
+		h.found[culprit], h.infected[culprit] = find{result.CPU, b.proof, f.Reason}, true
+	case recurred:
+		h.logf("one of %d suspects is set aside, since it stalls or fails only with others", len(suspects))
+		h.aside = append(h.aside, culprit)
+	default: // more suspects leave each time, in case the ranking is wrong
+		leaving = suspects[:min(1<<g.puzzles, (len(suspects)+1)/2)]
+		h.logf("%d of %d suspects are set aside, since the failure does not recur", len(leaving), len(suspects))
+		h.aside, g.puzzles = append(h.aside, leaving...), g.puzzles+1
+	}
+	g.On = without(g.On, leaving...)
+	return nil
+}
