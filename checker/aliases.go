@@ -366,9 +366,18 @@ type SyncSides = objects.SyncSides
 // [history.Run].
 type Convergence = replicas.Convergence
 
+// MajorityOf returns the [Liveness] checker of a run in which a majority has not served after a
+// storm, or nil if that has not happened.
+func MajorityOf(r *history.Run) Checker { return runs.MajorityOf(r) }
+
 // Invariants checks Raft's safety properties on the state transitions that nodes log. Its field
 // Trace comes from [ReadTrace], and Phases from the [history.Run].
 type Invariants = replicas.Invariants
+
+// InvariantsOf returns the [Invariants] of a run, or nil if it shows nothing that they apply to.
+// Without the reference node's trace, they are checked on the nodes' logs and views. The note is
+// not empty if the views would violate a rule that may not apply to them.
+func InvariantsOf(r *history.Run) (c Checker, note string) { return replicas.InvariantsOf(r) }
 
 // Assertions returns the names of the invariants that [Invariants] checks.
 func Assertions() (names []string) { return replicas.Assertions() }

@@ -39,6 +39,7 @@ type Cluster struct {
 	// how each node is started with its own version
 	launches map[string]Launch
 	versions sync.Map     // the version that each node runs; see Cluster.Upgrade
+	wiped    sync.Map     // has the nodes whose data was removed since their last start
 	end      func() error // stops what Assisted started; may be nil
 	// replaces startRoles; may be nil
 	firstStart func(ctx context.Context) error
@@ -289,6 +290,7 @@ func (c *Cluster) Start(ctx context.Context, node string) error {
 		c.mu.Lock()
 		c.startedAt[node] = c.record.Now()
 		c.mu.Unlock()
+		c.recordStart(node)
 	}
 	c.beginRecovery(ctx, node)
 	release := c.board.HoldStart(node)
@@ -304,6 +306,17 @@ func (c *Cluster) Start(ctx context.Context, node string) error {
 		restarted(ctx, node)
 	}
 	return nil
+}
+
+// recordStart records among the views that a node is being started again. Its terms and votes are
+// checked by that.
+func (c *Cluster) recordStart(node string) {
+	n, _ := c.Node(node)
+	_, wiped := c.wiped.LoadAndDelete(node)
+	c.record.views.record(history.View{
+		Time: c.record.Now(), Node: node, State: history.Unreachable, Internal: c.internal(n), Group: c.test.Group(node),
+		Started: true, Wiped: wiped, Logged: fileSize(c.LogPath(node)),
+	})
 }
 
 // startsOf returns how often a node has been started again.

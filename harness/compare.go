@@ -87,7 +87,7 @@ func (r *run) hashesAt(ctx context.Context, hashOf hashFunc, views []history.Vie
 		v := &hashed[i]
 		n, _ := r.cluster.Node(v.Node)
 		hash, err := hashOf(ctx, n, revision)
-		if v.Time, v.Revision, v.Applied, v.StateHash = r.record.Now(), revision, 0, ""; err == nil {
+		if v.Time, v.Term, v.Revision, v.Applied, v.StateHash = r.record.Now(), 0, revision, 0, ""; err == nil {
 			v.StateHash = hash
 		}
 		if errors.Is(err, errors.ErrUnsupported) {

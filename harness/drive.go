@@ -57,6 +57,7 @@ type driver struct {
 	succeeded   atomic.Int64           // see lastSuccess
 	padded      atomic.Bool            // whether the store may hold values of package padding
 	source      atomic.Pointer[source] // of the latest phase
+	functions   sync.Map               // whether each that was invoked has succeeded
 }
 
 // A binder is a system whose operations may take arguments from earlier ones.
@@ -67,6 +68,15 @@ type binder interface {
 
 // lastSuccess returns when the latest operation that succeeded was invoked.
 func (d *driver) lastSuccess() time.Duration { return time.Duration(d.succeeded.Load()) }
+
+// lacksFunction reports whether some function was invoked, but has never succeeded.
+func (d *driver) lacksFunction() (lacks bool) {
+	d.functions.Range(func(_, succeeded any) bool {
+		lacks = succeeded == false
+		return !lacks
+	})
+	return lacks
+}
 
 // pendingSince reports whether an operation that was invoked before a time is still pending.
 func (d *driver) pendingSince(t time.Duration) bool {
@@ -253,6 +263,9 @@ func (d *driver) invoke(ctx context.Context, w *worker, op gen.Op) history.Type 
 	event.Node = cmp.Or(log.Node(), event.Node)
 	if d.requests != nil {
 		d.requests.note(event.Node, err == nil || errors.Is(err, ErrMismatch))
+	}
+	if succeeded, _ := d.functions.LoadOrStore(event.F, err == nil); err == nil && succeeded == false {
+		d.functions.Store(event.F, true)
 	}
 	switch {
 	case err == nil:

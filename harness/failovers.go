@@ -55,7 +55,9 @@ func newFailovers(r *run) *failovers {
 }
 
 // generated reports whether Rift has chosen the run's faults.
-func (f *failovers) generated() bool { return f.Test.Plan == "" || nemesis.Provokes(f.Plan.Faults) }
+func (f *failovers) generated() bool {
+	return f.Test.Plan == "" || nemesis.Provokes(f.Plan.Faults) || nemesis.HasStorm(f.Plan.Faults)
+}
 
 // waited returns for how long faults have waited for failovers and rejoins.
 func (f *failovers) waited() time.Duration { return time.Duration(f.total.Load()) }
@@ -69,7 +71,10 @@ func (f *failovers) takeover() (longest time.Duration) {
 // StandIn implements [nemesis.Failovers]. In a written plan, "leader" means just that, unless the
 // fault asks for a failover.
 func (f *failovers) StandIn(p history.PlannedFault) (node string) {
-	if f.generated() || p.UntilFailover {
+	if node = f.watcher.lastLeader(); node != "" && p.InStorm() && p.Lane != history.TourLane {
+		return node
+	}
+	if node = ""; f.generated() || p.UntilFailover {
 		f.record.tracker.with(func(t *replication.Tracker) { node = t.Aim() })
 	}
 	return node

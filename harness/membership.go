@@ -80,7 +80,10 @@ func (c *Cluster) Membership() (nemesis.Membership, error) { return c.electorate
 func (c *Cluster) Leadership() (nemesis.Leadership, error) { return c.electorate() }
 
 // Wipe removes all data of a node that is down.
-func (c *Cluster) Wipe(ctx context.Context, node string) error { return c.hosts.Wipe(ctx, node) }
+func (c *Cluster) Wipe(ctx context.Context, node string) error {
+	c.wiped.Store(node, true)
+	return c.hosts.Wipe(ctx, node)
+}
 
 // Relaunch sets how a stopped node is started from now on.
 func (c *Cluster) Relaunch(ctx context.Context, node string, l Launch) error {

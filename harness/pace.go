@@ -34,7 +34,7 @@ func (r *run) paced() bool {
 func (r *run) rest(ctx context.Context, since time.Duration) {
 	started, _ := r.cluster.startDown(ctx, r.cluster.Nodes()) // the recovery reports nodes that fail
 	r.noteRestarts(started)
-	if nemesis.HasChains(r.Plan.Faults) {
+	if r.comparesQuietly() {
 		r.restAfterChain(ctx, since)
 		return
 	}
@@ -100,16 +100,22 @@ func (r *run) driveAfterFaults(ctx context.Context) {
 	last := r.driver.lastSuccess()
 	unseen := last < r.faults.LastHeal() && (r.Final == nil || r.record.Now()-last >= maxOutage)
 	staged := nemesis.HasScenarios(r.Test) || nemesis.IsAdaptive(r.Plan.Faults)
-	tooFew := func() bool { return staged && r.driver.counts.OK.Load() < enoughSuccesses }
+	storm, limit := nemesis.HasStorm(r.Plan.Faults), maxOutage
+	if storm { // its load is light
+		limit *= 4
+	}
+	tooFew := func() bool {
+		return staged && r.driver.counts.OK.Load() < enoughSuccesses || storm && r.driver.lacksFunction()
+	}
 	if !r.paced() || len(r.driver.nodes) == 0 || !unseen && !tooFew() {
 		return
 	}
-	ctx, cancel := sched.WithTimeout(ctx, maxOutage+2*r.driver.opTimeout)
+	ctx, cancel := sched.WithTimeout(ctx, limit+2*r.driver.opTimeout)
 	defer cancel()
 	now := r.record.Now() - r.loaded
 	r.driver.resume(ctx, r.loaded, untilEnd{g: r.left, end: func() time.Duration {
 		if tooFew() {
-			return now + maxOutage
+			return now + limit
 		}
 		return now + serveTime
 	}}, r.Test.Concurrency)

@@ -9,13 +9,19 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/base/sched"
+	"rift/nemesis"
 )
 
 // This file compares the replicas while the clients are quiet. Further requests can hide a failure:
 // they lead to a new snapshot, which repairs a replica that is stuck or has diverged.
 
-// restAfterChain checks the cluster between two chains of faults, the first of which has ended at
-// some time. If it finds a failure, it ends the main phase, and returns only with the context.
+// comparesQuietly reports whether the run does that when its faults rest.
+func (r *run) comparesQuietly() bool {
+	return nemesis.HasChains(r.Plan.Faults) || nemesis.HasStorm(r.Plan.Faults)
+}
+
+// restAfterChain checks the cluster after a chain of faults or a storm, which has ended at some
+// time. If it finds a failure, it ends the main phase, and returns only with the context.
 func (r *run) restAfterChain(ctx context.Context, since time.Duration) {
 	waiting, cancel := sched.WithTimeout(ctx, cmp.Or(time.Duration(r.Test.Recovery), quiesceTime))
 	defer cancel()

@@ -46,7 +46,7 @@ func (r *run) recoverPhase(ctx context.Context) bool {
 		note = recovered(recovery.Restarted)
 		remaining := r.cluster.remaining(r.cluster.Belonging())
 		r.driver.nodes = r.cluster.serving(remaining)
-		if nemesis.HasChains(r.Plan.Faults) { // as after the earlier ones
+		if r.comparesQuietly() { // as after the earlier faults
 			r.agreeQuietly(ctx)
 		}
 		r.driveAfterFaults(ctx)

@@ -264,6 +264,7 @@ func (r *run) describe() {
 		r.Test.Launches[node] = commandLine(l, r.driver.secrets)
 	}
 	Promise(r.System, &r.Test)
+	r.Test.Invariants = new(TraitsOf(r.System).Invariants)
 }
 
 func (r *run) saveTest() error {
@@ -323,7 +324,12 @@ func (r *run) suggestKinds(err error) error {
 func (r *run) phases(ctx context.Context) error {
 	stopWatching := sched.Start(ctx, r.watch)
 	defer stopWatching()
-	r.cluster.onRestart(r.faults.Restarted)
+	storm := nemesis.HasStorm(r.Plan.Faults)
+	r.cluster.onRestart(func(ctx context.Context, node string) {
+		if r.faults.Restarted(ctx, node); storm {
+			r.watcher.lookAtRestarted(ctx, node)
+		}
+	})
 	ctx, stopScripts := context.WithCancel(ctx)
 	defer stopScripts()
 	if err := r.mainPhase(ctx); err != nil {
@@ -354,6 +360,9 @@ func (r *run) phases(ctx context.Context) error {
 func (r *run) watch(ctx context.Context) {
 	if nemesis.HasChains(r.Plan.Faults) {
 		r.watcher.pace = r.Test.Pace.Fixed()
+	}
+	if nemesis.HasStorm(r.Plan.Faults) {
+		r.watcher.storm = cmp.Or(r.Test.Pace.Fixed(), nemesis.ChainPace)
 	}
 	if !r.cluster.virtual() {
 		defer sched.Start(ctx, func(ctx context.Context) { samples.WatchClocks(ctx, r.cluster, r.record) })()

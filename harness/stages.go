@@ -73,7 +73,8 @@ func (c *Cluster) endOnlyRecovery(ctx context.Context, invoked time.Duration) {
 	}
 }
 
-// endRecoveries calls ask, and ends the recovery of the nodes that respond to it.
+// endRecoveries calls ask, and ends the recovery of the nodes that respond to it. A node that is
+// restarted meanwhile counts as unreachable, since its earlier process may have responded.
 func (c *Cluster) endRecoveries(ctx context.Context, ask func(context.Context) []history.View) []history.View {
 	starts := make(map[string]int)
 	for _, node := range c.Nodes() {
@@ -82,9 +83,10 @@ func (c *Cluster) endRecoveries(ctx context.Context, ask func(context.Context) [
 	views := ask(ctx)
 	c.staging.Lock()
 	defer c.staging.Unlock()
-	for _, v := range views {
-		// An earlier process of the node may have responded.
-		if v.Counts() && v.State != history.Unreachable && c.startsOf(v.Node) == starts[v.Node] {
+	for i, v := range views {
+		if before, asked := starts[v.Node]; asked && c.startsOf(v.Node) != before {
+			views[i] = history.View{Node: v.Node, State: history.Unreachable, Internal: v.Internal, Group: v.Group}
+		} else if v.Counts() && v.State != history.Unreachable {
 			c.setStageLocked(ctx, history.StageServing, v.Node)
 		}
 	}

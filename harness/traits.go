@@ -46,6 +46,9 @@ type Traits struct {
 	// starts. The last group, or else the whole match, is the version.
 	VersionLine string
 
+	// Invariants says where the system shows its elections.
+	Invariants history.Invariants
+
 	// MustHit makes a run invalid if a "sometimes" or "reachable" assertion in the system's code
 	// was never hit.
 	MustHit bool

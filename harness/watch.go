@@ -24,7 +24,10 @@ type watcher struct {
 	cluster  *Cluster
 	record   *Recorder
 	pace     time.Duration // of a run with chains, whose views would otherwise cost more than its load
+	storm    time.Duration // the pace of a run with a storm, in which it records each view
 	leader   atomic.Value  // string
+	last     atomic.Value  // string; see lastLeader
+	hasTerms atomic.Bool   // a node has reported one that may be an election's
 	complete atomic.Int64  // when all nodes that should run last responded
 	applying atomic.Int64  // when a node was last seen to apply a backlog
 	still    atomic.Bool   // at the last poll; see standStill
@@ -41,15 +44,24 @@ func (w *watcher) run(ctx context.Context) {
 		interval = repeatInterval // a view costs as much processor time as an operation
 	}
 	interval = max(interval, min(w.pace, repeatInterval))
+	if w.storm > 0 { // most leaders are then seen
+		interval = min(max(w.storm/2, watchInterval), repeatInterval)
+	}
+	terms := TraitsOf(w.cluster.declared()).Invariants
 	for waited := false; ; {
-		asked, steady := w.record.Now(), true
+		asked, steady := w.record.Now(), w.storm == 0
 		views := w.cluster.endRecoveries(ctx, w.cluster.Views)
 		if ctx.Err() != nil {
 			return
 		}
 		w.still.Store(standStill(previous, views))
 		previous = views
-		w.leader.Store(leaders(views, w.cluster.test.Groups))
+		if w.leader.Store(leaders(views, w.cluster.test.Groups)); w.Leader() != "" {
+			w.last.Store(w.Leader())
+		}
+		if !terms.Off && terms.Terms != history.OtherTerms && slices.ContainsFunc(views, func(v history.View) bool { return v.Term > 0 }) {
+			w.hasTerms.Store(true)
+		}
 		if !slices.ContainsFunc(views, func(v history.View) bool { return v.State == history.Unreachable }) {
 			w.complete.Store(int64(asked))
 		}
@@ -61,7 +73,7 @@ func (w *watcher) run(ctx context.Context) {
 			}
 			if !sameView(last[v.Node], v) {
 				steady = false
-			} else if !waited && v.Time-written[v.Node] < repeatInterval {
+			} else if !waited && w.storm == 0 && v.Time-written[v.Node] < repeatInterval {
 				continue
 			}
 			last[v.Node], written[v.Node] = v, v.Time

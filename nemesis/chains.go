@@ -26,8 +26,8 @@ func HasChains(plan []history.PlannedFault) bool {
 	return slices.ContainsFunc(plan, func(f history.PlannedFault) bool { return f.Lane == history.ChainLane && f.Trigger.AtRare() })
 }
 
-// Slowness returns the factor by which a test stretches the generated times of its chains. Its pace
-// is the time of a failover.
+// Slowness returns the factor by which a test stretches the generated times of its chains or its
+// storm. Its pace is the time of a failover.
 func Slowness(t history.Test) float64 {
 	const least = 0.1 // or the plan would be huge
 	return max(least, cmp.Or(t.Pace.Fixed(), ChainPace).Seconds()/ChainPace.Seconds())

@@ -24,10 +24,10 @@ func Fit(plan []history.PlannedFault, s Setting) error {
 		if fault.AtMove(p.Target) && !slices.Contains(s.Abilities, AbilityShards) {
 			return fmt.Errorf("invalid %s target %q: this system has no shards to move", p.Kind, p.Target)
 		}
-		if p.Trigger.AtCall() && s.OwnDisk {
+		if watchesDisk(p.Trigger) && s.OwnDisk {
 			return fmt.Errorf("cannot inject %s %s: that needs a lossy disk, but --disk selects the machine's own", p.Kind, p.Trigger)
 		}
-		if (p.Trigger.AtFunction() || p.Trigger.AtRare()) && s.Test.Engine != history.Native {
+		if (p.Trigger.AtFunction() || p.Trigger.AtRare() || atUnsyncedSend(p.Trigger) || p.Trigger != nil && p.Trigger.Silence > 0) && s.Test.Engine != history.Native {
 			return fmt.Errorf("cannot inject %s %s: that needs `rift sim` with a system file, or with --engine native", p.Kind, p.Trigger)
 		}
 		if p.Trigger.AtMessage() && p.Trigger.Peer == "" && s.Test.Nodes+s.Test.Spares == 1 {
@@ -123,9 +123,13 @@ func checkKinds(plan []history.PlannedFault, check func(Kind) error) error {
 func NeedsDisk(plan []history.PlannedFault) bool {
 	return slices.ContainsFunc(plan, func(p history.PlannedFault) bool {
 		k, err := Find(p.Kind)
-		return err == nil && k.Disk || p.Trigger.AtCall()
+		return err == nil && k.Disk || watchesDisk(p.Trigger)
 	})
 }
+
+func watchesDisk(t *history.Trigger) bool { return t.AtCall() || atUnsyncedSend(t) }
+
+func atUnsyncedSend(t *history.Trigger) bool { return t != nil && t.On == history.OnUnsyncedSend }
 
 // CheckNodes returns an error if the plan names a node that does not exist.
 func CheckNodes(plan []history.PlannedFault, nodes []string) error {

@@ -24,7 +24,7 @@ import (
 // The words that begin the fields of a trigger. One of eventFields names the event.
 var (
 	eventFields   = []string{history.OnBefore, history.OnAfter, "on"}
-	triggerFields = slices.Concat(eventFields, []string{"nth", "straddle", "by", "to", "from", "during", "since", "plus", "stall", "within", "latest"})
+	triggerFields = slices.Concat(eventFields, []string{"nth", "straddle", "silence", "by", "to", "from", "during", "since", "plus", "stall", "within", "latest"})
 )
 
 // The words of a trigger that take no value.
@@ -36,7 +36,7 @@ const (
 // namedEvents are the events that follow "on".
 var namedEvents = []string{
 	history.OnLog, history.OnLeader, history.OnFault, history.OnPoint, history.OnSend, history.OnReceive, history.OnFunction,
-	history.OnRequest, history.OnResponse, history.OnRareCode, history.OnRareMessage, history.OnRareSync,
+	history.OnRequest, history.OnResponse, history.OnUnsyncedSend, history.OnRareCode, history.OnRareMessage, history.OnRareSync,
 }
 
 // anyCall stands for every kind of file call.
@@ -71,6 +71,10 @@ func (l *line) setTrigger(field, value string) (err error) {
 		if t.Straddle, err = strconv.Atoi(value); err != nil || t.Straddle < 1 {
 			return fmt.Errorf("invalid straddle %q: must be an integer of at least 1", value)
 		}
+	case "silence":
+		d, err := parsePositive(field, value)
+		t.Silence = history.Duration(d)
+		return err
 	case "by":
 		if t.Node = value; len(fault.NamedNodes(value)) != 1 {
 			return fmt.Errorf("invalid by %q: must be one node, such as n2", value)
@@ -136,7 +140,7 @@ func parseEvent(t *history.Trigger, field, value string) (err error) {
 	case history.OnRequest, history.OnResponse, history.OnRareCode, history.OnRareMessage, history.OnRareSync: // any name may come
 	case history.OnFault:
 		_, err = Find(t.Match)
-	case history.OnSend, history.OnReceive:
+	case history.OnSend, history.OnReceive, history.OnUnsyncedSend:
 		if !utf8.ValidString(t.Match) { // which JSON cannot hold
 			t.Match = fmt.Sprintf("%#x", t.Match)
 		}
@@ -165,9 +169,11 @@ func (l line) checkTrigger() error {
 		return fmt.Errorf(`"stall" needs a file call or a crash point, not %s; use "plus"`, t.On)
 	case t.Straddle > 0 && t.Call == "":
 		return fmt.Errorf(`"straddle" needs a file call, not %s`, t.On)
+	case t.Silence > 0 && t.On != history.OnSend:
+		return fmt.Errorf(`"silence" needs "on send", not %s`, t.On)
 	case t.Node != "" && !t.AtNode():
 		return fmt.Errorf(`"by" needs a file call, a crash point, a message, a request, a function or a log line, not %s`, t.On)
-	case slices.Contains(l.given, "to") && t.On != history.OnSend:
+	case slices.Contains(l.given, "to") && (!t.AtMessage() || t.On == history.OnReceive):
 		return fmt.Errorf(`"to" needs "on send", not %s`, t.On)
 	case slices.Contains(l.given, "from") && t.On != history.OnReceive:
 		return fmt.Errorf(`"from" needs "on receive", not %s`, t.On)
@@ -214,12 +220,15 @@ func triggerText(t history.Trigger) string {
 	if t.Straddle > 0 {
 		text += fmt.Sprintf(" straddle %d", t.Straddle)
 	}
+	if t.Silence > 0 {
+		text += " silence " + t.Silence.String()
+	}
 	if t.Node != "" {
 		text += " by " + t.Node
 	}
 	switch {
 	case t.Peer == "":
-	case t.On == history.OnSend:
+	case t.On != history.OnReceive:
 		text += " to " + t.Peer
 	default:
 		text += " from " + t.Peer

@@ -23,6 +23,12 @@ type Failovers interface {
 	Await(ctx context.Context, fault int) bool
 }
 
+// A progressWaiter is a [Failovers] that can wait until the cluster acknowledges a write. It
+// returns false if the cluster should have done so, and has not.
+type progressWaiter interface {
+	AwaitProgress(ctx context.Context) bool
+}
+
 // takesNodes reports whether a kind of fault keeps nodes from the others until it is healed.
 func takesNodes(k Kind) bool {
 	return slices.Contains(k.Effects, history.EffectDown) || slices.Contains(k.Effects, history.EffectCut)
@@ -44,31 +50,47 @@ func (r *Runner) aimed(ctx context.Context, a *activeFault) context.Context {
 func needsLeader(target string) bool { return leaderless[target] != "" }
 
 // keep keeps a fault in force until a time. If it is to last until a failover, the plan's clock
-// stops for that halfway, so that clients meet the cluster both before and after it.
+// stops for that halfway, so that clients meet the cluster both before and after it. It also stops
+// while the majority after a storm has yet to serve.
 func (r *Runner) keep(ctx context.Context, a *activeFault, until time.Duration) {
-	if half := time.Duration(a.planned.For / 2); a.planned.UntilFailover && r.Failovers != nil && !a.skipped {
-		r.keepUntil(ctx, until-half)
-		began := r.Record.Now()
-		r.pacing.mu.Lock()
-		r.postpone(func() {
-			if !r.Failovers.Await(ctx, a.planned.ID) && ctx.Err() == nil {
-				a.inVain = max(r.Record.Now()-began, time.Millisecond)
-			}
-		})
-		r.pacing.mu.Unlock()
-		until += r.Record.Now() - began
+	progress, _ := r.Failovers.(progressWaiter)
+	switch p := a.planned; {
+	case a.skipped || r.Failovers == nil:
+	case p.Lane == history.MajorityLane && progress != nil:
+		until += r.stopClock(ctx, &a.stalled, func() bool { return progress.AwaitProgress(ctx) })
+	case p.UntilFailover:
+		r.keepUntil(ctx, until-time.Duration(p.For/2))
+		until += r.stopClock(ctx, &a.inVain, func() bool { return r.Failovers.Await(ctx, p.ID) })
 	}
 	r.keepUntil(ctx, until)
 }
 
+// stopClock stops the plan's clock while wait runs, and returns for how long. If wait reports that
+// it was in vain, it also stores that time.
+func (r *Runner) stopClock(ctx context.Context, inVain *time.Duration, wait func() bool) time.Duration {
+	began := r.Record.Now()
+	r.pacing.mu.Lock()
+	defer r.pacing.mu.Unlock()
+	r.postpone(func() {
+		if !wait() && ctx.Err() == nil {
+			*inVain = max(r.Record.Now()-began, time.Millisecond)
+		}
+	})
+	return r.Record.Now() - began
+}
+
 // addWait adds to the evidence of a heal that the fault has waited in vain, if it has.
 func addWait(a *activeFault, e *history.Evidence) {
-	if a.inVain == 0 {
+	measure, what, waited := history.MeasureNoFailover, "a failover", a.inVain
+	if a.stalled > 0 {
+		measure, what, waited = history.MeasureNoProgress, "a write on the other nodes", a.stalled
+	}
+	if waited == 0 {
 		return
 	}
-	measures := map[string]float64{history.MeasureNoFailover: fault.Milliseconds(a.inVain)}
+	measures := map[string]float64{measure: fault.Milliseconds(waited)}
 	maps.Copy(measures, e.Measures)
-	e.Measures, e.Summary = measures, fmt.Sprintf("%s; it had waited %s for a failover in vain", e.Summary, a.inVain.Round(time.Second))
+	e.Measures, e.Summary = measures, fmt.Sprintf("%s; it had waited %s for %s in vain", e.Summary, waited.Round(time.Second), what)
 }
 
 // limitWait returns a context that ends when a trigger has waited for long enough. The wait for a

@@ -80,7 +80,10 @@ func (r *Runner) beginTurn(ctx context.Context, f history.PlannedFault) bool {
 			r.waitUntil(ctx, r.Record.Now()+turnGap)
 		})
 	}
-	if quiet := p.quiet; r.Rest != nil && p.begun == 0 && quiet > 0 && ctx.Err() == nil {
+	if f.InStorm() && !rages(f) && p.begun > 0 {
+		r.postpone(func() { r.awaitCalm(ctx) })
+	}
+	if quiet := p.quiet; r.Rest != nil && p.begun == 0 && quiet > 0 && ctx.Err() == nil && (!f.InStorm() || f.Lane == history.TourLane) {
 		r.postpone(func() { r.Rest(ctx, quiet) })
 	}
 	if ctx.Err() != nil {
@@ -93,6 +96,16 @@ func (r *Runner) beginTurn(ctx context.Context, f history.PlannedFault) bool {
 		p.free = make(chan struct{})
 	}
 	return true
+}
+
+// awaitCalm waits until the faults that have begun are healed.
+func (r *Runner) awaitCalm(ctx context.Context) {
+	const interval = 10 * time.Millisecond
+	for calm := false; !calm && sched.Sleep(ctx, interval); {
+		r.pacing.mu.Lock()
+		calm = r.pacing.begun == 0
+		r.pacing.mu.Unlock()
+	}
 }
 
 // isRoutine reports whether a fault is an admin operation that may overlap any other fault.
@@ -143,7 +156,7 @@ func (r *Runner) extraWait(f history.PlannedFault) time.Duration {
 	p := &r.pacing
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if r.Rest == nil || p.hadTurn[f.Kind] {
+	if r.Rest == nil || p.hadTurn[f.Kind] || f.InStorm() {
 		return 0
 	}
 	if p.hadTurn == nil {

@@ -141,6 +141,9 @@ func tiedToEvent(f history.PlannedFault, e history.Evidence, start time.Duration
 	if t.AtMessage() {
 		t.Peer, lead = event.Peer, event.Lead
 	}
+	if t.Silence > 0 { // it counts from the end of that
+		t.Nth, lead = planned.Nth, time.Duration(t.Silence)
+	}
 	if t.AtNode() {
 		t.Node = event.Node
 	}

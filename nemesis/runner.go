@@ -65,8 +65,9 @@ type Runner struct {
 	points    tries
 	requests  requests
 	pause     pause
-	inRoutine atomic.Bool  // see endRoutine
-	optional  atomic.Int64 // one more than the optional faults that are left; 0 if the plan has none
+	stormEnd  time.Duration // of the plan given to Run
+	inRoutine atomic.Bool   // see endRoutine
+	optional  atomic.Int64  // one more than the optional faults that are left; 0 if the plan has none
 
 	mu       sync.Mutex
 	active   map[int]*activeFault
@@ -83,6 +84,7 @@ type activeFault struct {
 	fault   fault.Fault
 	skipped bool          // it found no target
 	inVain  time.Duration // how long it has waited for a failover that did not come
+	stalled time.Duration // likewise for a write on the other nodes
 	tried   atomic.Int64  // when the last attempt to inject it began, after any wait for a move
 	// set before the heal takes the lock: a heal may start nodes, and Restarted must not wait for
 	// it
@@ -98,6 +100,9 @@ func (r *Runner) Run(ctx context.Context, plan []history.PlannedFault) error {
 	defer stop()
 	start := r.Record.Now()
 	r.requests.begin()
+	for _, p := range lists.Filter(plan, rages) {
+		r.stormEnd = max(r.stormEnd, start+time.Duration(p.At+p.For))
+	}
 	names, lanes := splitLanes(plan)
 	first := r.newLanes(len(names))
 	if WaitsForRareCode(plan) {
@@ -109,6 +114,9 @@ func (r *Runner) Run(ctx context.Context, plan []history.PlannedFault) error {
 	return sched.Each(ctx, len(names), func(i int) error {
 		waited := false // for an event, so that the lane may be late
 		for _, s := range splitSeries(lanes[names[i]], first-i) {
+			if p := s.faults[0]; rages(p) && r.Record.Now()-start-r.Delay() > time.Duration(p.At+p.For) {
+				continue // the one before it has taken its time
+			}
 			if p := &s.faults[0]; waited || p.Trigger != nil {
 				p.At = max(p.At, history.Duration(r.Record.Now()-start-r.Delay()))
 			}
@@ -202,7 +210,7 @@ func (r *Runner) runFault(ctx context.Context, s *series, start time.Duration) e
 	if err != nil {
 		return err
 	}
-	if extra > 0 && !a.skipped { // it lasts its time, however long it has waited
+	if (extra > 0 || p.InStorm()) && !a.skipped { // it lasts its time, however long it has waited
 		at = max(at, time.Duration(a.tried.Load()))
 	}
 	return r.keepFirst(ctx, s, a, at+length)
@@ -289,6 +297,9 @@ func (r *Runner) heal(ctx context.Context, a *activeFault) error {
 	limit := cmp.Or(r.HealTime, HealTime)
 	if slow, ok := a.fault.(fault.Slow); ok {
 		limit = max(limit, slow.HealTime())
+	}
+	if rages(a.planned) { // the other faults may hold up a change of members
+		limit += max(0, r.stormEnd-r.Record.Now())
 	}
 	ctx, cancel := sched.WithTimeout(context.WithoutCancel(ctx), limit)
 	defer cancel()

@@ -30,7 +30,7 @@ const (
 	FailingDisks = "failing-disks" // all nodes crash while their disks fail
 )
 
-var scenario = Kind{Name: Scenario, Targets: append(scenarios.Groups(), Overlaps, EachFault), Named: []string{scenarios.Idle, Chains, Takeovers, Absences, FailingDisks}}
+var scenario = Kind{Name: Scenario, Targets: append(scenarios.Groups(), Overlaps, EachFault), Named: []string{scenarios.Idle, Chains, Storms, Takeovers, Absences, FailingDisks}}
 
 // ScenarioGroups returns the targets of [Scenario].
 func ScenarioGroups() []string { return slices.Concat(scenario.Targets, scenario.Named) }
@@ -62,6 +62,9 @@ func drawScenarios(seed int64, length time.Duration, choices []Choice) (plan []h
 	r, last := history.Rand(seed, "nemesis/scenario"), history.Duration(length-length/32)
 	if slices.Contains(groups, Chains) {
 		return drawChains(r, length, choices), nil
+	}
+	if slices.Contains(groups, Storms) {
+		return drawStorm(history.Test{Seed: seed, Time: history.Duration(length)}, choices), nil
 	}
 	start := history.Duration(min(minLength, length/8))
 	for start < last {
@@ -105,7 +108,9 @@ func Provokes(plan []history.PlannedFault) bool {
 }
 
 // IsAdaptive reports whether a plan follows the rules of a generated one, even if it was written.
-func IsAdaptive(plan []history.PlannedFault) bool { return Provokes(plan) || HasChains(plan) }
+func IsAdaptive(plan []history.PlannedFault) bool {
+	return Provokes(plan) || HasChains(plan) || HasStorm(plan)
+}
 
 // ScenarioKinds returns the kinds of fault in those scenarios of a group that some choices allow.
 // It names a copy as its Base.
@@ -113,6 +118,9 @@ func ScenarioKinds(group string, choices []Choice) (kinds []string) {
 	choices, _ = withBases(choices)
 	if group == Chains {
 		return slices.Compact(lists.Map(newChainer(nil, choices).all, func(c Choice) string { return c.Kind.Name }))
+	}
+	if group == Storms {
+		return stormKinds(choices)
 	}
 	for _, f := range slices.Concat(drawRound(history.Rand(0, ""), []string{group}, choices)...) {
 		kinds = lists.AddOnce(kinds, f.Kind)

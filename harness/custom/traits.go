@@ -32,8 +32,19 @@ func (s *System) Traits() harness.Traits {
 		FatalLines:     s.FatalLines(),
 		StopLines:      s.file.Stops,
 		VersionLine:    s.file.VersionLine,
+		Invariants:     s.invariants(),
 		MustHit:        s.MustHit(),
 	}
+}
+
+// invariants returns where the system shows its elections. The built-in clients report other terms:
+// a timeline, a number of the membership, or the term of etcd's last applied entry.
+func (s *System) invariants() history.Invariants {
+	i := s.file.Invariants
+	if s.file.Client.SQL != nil || s.file.Client.Etcd != nil {
+		i.Terms = history.OtherTerms
+	}
+	return i
 }
 
 // Survives returns the guarantees in the system file. A durable store survives power failures,

@@ -29,6 +29,10 @@ type View struct {
 	Stalled time.Duration `json:"stalled,omitempty"`
 	// the size of its log file in bytes, used to date log lines
 	Logged int64 `json:"logged,omitempty"`
+	// the line is no response, but records that the node is being started again; if Wiped, without
+	// its data
+	Started bool `json:"started,omitempty"`
+	Wiped   bool `json:"wiped,omitempty"`
 	// in a sharded system, the replica group that the node is compared with
 	Group string `json:"group,omitempty"`
 }

@@ -98,6 +98,8 @@ type Test struct {
 	Stops []string `json:"stops,omitempty"`
 	// regular expressions of lines that no node may log; nil: the defaults
 	Fatal []string `json:"fatal,omitzero"`
+	// where the run shows its elections; nil if it was stored without the records that they need
+	Invariants *Invariants `json:"invariants,omitempty"`
 	// the system file's own invariants
 	Checks []Check `json:"checks,omitempty"`
 	// the workload's own functions that only read; see IsRead

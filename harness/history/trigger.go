@@ -23,6 +23,8 @@ const (
 	OnRequest  = "request"       // a node sends a request to another, before it leaves the node's host
 	OnResponse = "response"      // the response to such a request is on its way
 
+	OnUnsyncedSend = "unsynced-send" // a simulated node sends a message while it has unsynced data
+
 	OnRareCode    = "rare-code"    // a simulated node runs code that the healthy cluster did not
 	OnRareMessage = "rare-message" // it sends a message to another node after such code
 	OnRareSync    = "rare-sync"    // it has synced a file after such code
@@ -49,7 +51,7 @@ const (
 // the previous fault of its lane has been healed. The fault's duration counts from the event.
 type Trigger struct {
 	// before, after, crash-point, log, leader-change, fault, send, receive, function, request,
-	// response, rare-code, rare-message or rare-sync
+	// response, unsynced-send, rare-code, rare-message or rare-sync
 	On string `json:"on"`
 	// before and after: the kind of file call, such as sync, or any
 	Call string `json:"call,omitempty"`
@@ -65,6 +67,8 @@ type Trigger struct {
 	// the stage that the node must be in; empty: any but start
 	Stage string `json:"stage,omitempty"`
 	Nth   int    `json:"nth,omitempty"` // which occurrence on a node; 0 means the first
+	// send: only the messages count that begin with the first to a peer after a silence this long
+	Silence Duration `json:"silence,omitempty"`
 	// how many writes or syncs it may then skip, until their file is unsynced in several pages
 	Straddle int `json:"straddle,omitempty"`
 	// the time from the event to the injection, during which a call, message or thread stays
@@ -91,7 +95,9 @@ func (t *Trigger) AtCall() bool {
 }
 
 // AtMessage reports whether the trigger waits for a message. It is false for nil.
-func (t *Trigger) AtMessage() bool { return t != nil && (t.On == OnSend || t.On == OnReceive) }
+func (t *Trigger) AtMessage() bool {
+	return t != nil && (t.On == OnSend || t.On == OnReceive || t.On == OnUnsyncedSend)
+}
 
 // AtRequest reports whether the trigger waits for a request or its response. It is false for nil.
 func (t *Trigger) AtRequest() bool { return t != nil && (t.On == OnRequest || t.On == OnResponse) }
@@ -172,11 +178,16 @@ func (t Trigger) String() string {
 		}
 	case OnSend:
 		text = "at a message to " + cmp.Or(t.Peer, "another node")
+	case OnUnsyncedSend:
+		text = "at a message to " + cmp.Or(t.Peer, "another node") + " ahead of a sync"
 	case OnReceive:
 		text = "at a message from " + cmp.Or(t.Peer, "another node")
 	}
 	if t.AtMessage() && t.Match != "" {
 		text += fmt.Sprintf(" that contains %q", t.Match)
+	}
+	if t.Silence > 0 {
+		text += " after a silence of " + t.Silence.String()
 	}
 	if t.Nth > 1 {
 		text += fmt.Sprintf(" (occurrence %d)", t.Nth)

@@ -59,7 +59,7 @@ func (Reference) Functions() []string {
 
 // Traits returns the node's options and abilities.
 func (s Reference) Traits() harness.Traits {
-	return harness.Traits{Options: s.Options(), Abilities: s.Abilities()}
+	return harness.Traits{Options: s.Options(), Abilities: s.Abilities(), Invariants: history.Invariants{Terms: history.ElectionTerms}}
 }
 
 // Options returns the options of the node and its client.

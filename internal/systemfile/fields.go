@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"rift/harness/history"
 	"rift/internal/base/yamlconf"
 )
 
@@ -115,6 +116,9 @@ var fileFields = []yamlconf.Field[document]{
 			"default: none, so only fatal lines are expected then"),
 	yamlconf.NewField("version-line", yamlconf.Regexp, func(d *document, v string) { d.VersionLine = v },
 		"the line with which a node logs its version at the start, for reports; parentheses mark the version in it"),
+	yamlconf.NewField("invariants", invariants, func(d *document, v history.Invariants) { d.Invariants = v },
+		"whether the terms in views are those of elections, or the lines with which nodes log their elections and states; false turns these checks off; "+
+			"default: Rift decides from the views, and reads the logs of hashicorp/raft and etcd-io/raft"),
 	yamlconf.NewField("model", modelArguments, func(d *document, v map[string]string) { d.Model = v },
 		"what the store guarantees, as with --model-arg, such as {at-least-once: true}; "+
 			"each argument applies to the workloads that accept it"),

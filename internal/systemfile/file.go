@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"rift/harness/history"
 	"rift/internal/base/container/containerspec"
 	"rift/internal/base/secret"
 	"rift/internal/history/faultclass"
@@ -86,6 +87,8 @@ type File struct {
 	Stops []string `json:",omitempty"`
 	// a regular expression for the log line with the store's version
 	VersionLine string `json:",omitempty"`
+	// where the nodes log their elections and states
+	Invariants history.Invariants `json:",omitzero"`
 	// arguments for the checkers, as with --model-arg
 	Model    map[string]string `json:",omitempty"`
 	Pace     string            `json:",omitempty"` // as with --pace; empty: its default

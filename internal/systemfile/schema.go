@@ -75,6 +75,7 @@ func Fields() map[string][]Documented {
 		"store":     documented(slices.Concat(storeFields, serviceFields)),
 		"vary":      documented(varyFields),
 
+		"invariants": documented(invariantFields),
 		"kubernetes": documented(kubernetesFields),
 	}
 }

@@ -3,6 +3,8 @@ package replicas
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -49,6 +51,9 @@ var assertions = []breach.Guarantee{
 	{Kind: stopsClean, Breaks: breach.Checked, Rule: "A node that is asked to shut down exits without leaking goroutines."},
 }
 
+// observable lists the invariants that can be checked without the reference node's trace.
+var observable = []string{statesSame, oneLeader, oneVote, termForward}
+
 // Assertions returns the names of all invariants.
 func Assertions() []string {
 	return lists.Map(assertions, func(p breach.Guarantee) string { return p.Kind })
@@ -56,22 +61,24 @@ func Assertions() []string {
 
 // Check implements Checker. It ignores the history, and takes O(n) time for n transitions.
 func (i Invariants) Check(_ context.Context, _ history.History) verdict.Result {
-	s := newAsserter()
-	for _, t := range i.Trace {
-		s.take(t)
-	}
+	s := replay(i.Trace)
+	traced := len(i.Trace) == 0 || i.Trace[0].seen == ""
 	if ended(i.Phases) {
 		s.end()
 	}
 	for _, p := range i.Phases {
-		if p.Name == history.ShutDownPhase && p.Note != "" {
+		if p.Name == history.ShutDownPhase && p.Note != "" && traced {
 			s.assert(stopsClean, false, Transition{}, Transition{}, "Shutdown was not clean: %s.", p.Note)
 		}
 	}
 	r := verdict.Result{Checker: "invariants", Category: verdict.Replicas, Method: "assertions over the nodes' state transitions", Counts: map[string]int{"transitions": len(i.Trace)}}
 	r.Table = &verdict.Table{Columns: []string{"assertion", "checked", "violated"}}
 	never, checked := []string{}, 0
-	for _, p := range assertions {
+	applicable := assertions
+	if !traced {
+		applicable = lists.Filter(assertions, func(p breach.Guarantee) bool { return slices.Contains(observable, p.Kind) })
+	}
+	for _, p := range applicable {
 		n := s.checked[p.Kind]
 		r.Counts[CountChecked+p.Kind] = n
 		r.Table.Rows = append(r.Table.Rows, []string{p.Kind, words.Thousands(n), words.Thousands(s.broken.Count[p.Kind])})
@@ -86,7 +93,7 @@ func (i Invariants) Check(_ context.Context, _ history.History) verdict.Result {
 	case checked == 0:
 		r.Summary = "No node logged a state transition that an invariant applies to, so nothing was tested."
 	default:
-		breach.Pass(&r, "The nodes' internal Raft invariants held (%s of %s).", words.Count(checked, "check"), words.Count(len(assertions)-len(never), "invariant"))
+		breach.Pass(&r, "The nodes' internal Raft invariants held (%s of %s).", words.Count(checked, "check"), words.Count(len(applicable)-len(never), "invariant"))
 	}
 	if len(never) > 0 {
 		r.Summary += " Not exercised: " + strings.Join(never, ", ") + "."
@@ -122,12 +129,14 @@ type asserter struct {
 	entries map[uint64]appliedEntry // by index
 	states  map[uint64]Transition   // by index
 	nodes   map[string]*nodeState   // by name
+	latest  map[string]uint64       // the last term in which each node has led
 	newest  Transition              // with the highest index
 }
 
 // nodeState is what is known of one node.
 type nodeState struct {
 	term  Transition            // its last
+	floor Transition            // its last term that it must have stored
 	votes map[uint64]Transition // by term
 	last  Transition            // the last one since its start that reported a state
 }
@@ -136,7 +145,17 @@ func newAsserter() *asserter {
 	return &asserter{
 		checked: make(map[string]int), broken: breach.New(assertions...), leaders: make(map[uint64]Transition),
 		entries: make(map[uint64]appliedEntry), states: make(map[uint64]Transition), nodes: make(map[string]*nodeState),
+		latest: make(map[string]uint64),
 	}
+}
+
+// replay returns an asserter that has checked some transitions.
+func replay(trace []Transition) *asserter {
+	s := newAsserter()
+	for _, t := range trace {
+		s.take(t)
+	}
+	return s
 }
 
 // assert counts a check and, if it fails, records the violation with its proof.
@@ -146,36 +165,45 @@ func (s *asserter) assert(name string, holds bool, before, now Transition, forma
 		return
 	}
 	s.broken.Merge(name, 1, func() verdict.Anomaly {
-		return verdict.Anomaly{Kind: name, Node: now.Node, Summary: fmt.Sprintf(format, args...), Steps: []string{before.String(), now.String()}}
+		if now.time < before.time { // the nodes' logs are read one after another
+			before, now = now, before
+		}
+		return verdict.Anomaly{Kind: name, Node: now.Node, Time: now.time, Summary: fmt.Sprintf(format, args...), Steps: []string{before.String(), now.String()}}
 	})
 }
 
 func (s *asserter) take(t Transition) {
 	n := s.nodes[t.Node]
-	if n == nil || t.Event == "start" && !t.Existing {
+	if n == nil || t.Event == startEvent && !t.Existing {
 		n = &nodeState{votes: make(map[uint64]Transition)}
 		s.nodes[t.Node] = n
 	}
 	switch t.Event {
-	case "start":
-		n.last = Transition{}
-	case "term":
-		if n.term.Node != "" {
-			s.assert(termForward, t.Term >= n.term.Term, n.term, t, "%s went back from term %d to term %d.", t.Node, n.term.Term, t.Term)
-		}
-		n.term = t
-	case "vote":
+	case startEvent:
+		n.last, n.term = Transition{}, n.floor
+		maps.DeleteFunc(n.votes, func(_ uint64, vote Transition) bool { return vote.unsynced })
+	case termEvent:
+		s.term(n, t)
+	case voteEvent:
 		before, again := n.votes[t.Term]
 		if !again {
 			n.votes[t.Term], before = t, t
 		}
 		s.assert(oneVote, before.Candidate == t.Candidate, before, t, "%s voted for both %s and %s in term %d.", t.Node, before.Candidate, t.Candidate, t.Term)
+		if t.seen != "" && !t.unsynced && n.term.Node != "" && t.Term > n.floor.Term { // a vote is stored with its term
+			n.floor = t
+		}
 	case "stop":
 		s.assert(stopsClean, t.Left == 0, t, t, "%s leaked %s at shutdown.", t.Node, words.Count(t.Left, "goroutine"))
-	case "role":
-		if t.Role == "Leader" {
+	case roleEvent:
+		if t.isElection() {
 			s.leader(t)
 		}
+		if t.seen != "" && n.term.Node != "" { // a leader has stored its term
+			s.term(n, t)
+		}
+	case stateEvent:
+		s.sameState(t)
 	case "apply":
 		s.apply(n, t)
 		s.state(t)
@@ -186,12 +214,27 @@ func (s *asserter) take(t Transition) {
 	}
 }
 
+func (s *asserter) term(n *nodeState, t Transition) {
+	if n.term.Node != "" {
+		s.assert(termForward, t.Term >= n.term.Term, n.term, t, "%s went back from term %d to term %d.", t.Node, n.term.Term, t.Term)
+	}
+	if n.term = t; !t.unsynced || t.Term < n.floor.Term { // a fall is reported once
+		n.floor = t
+	}
+}
+
 func (s *asserter) leader(t Transition) {
 	before, again := s.leaders[t.Term]
 	if !again {
 		s.leaders[t.Term] = t
 	}
-	s.assert(oneLeader, !again, before, t, "%s was elected leader in term %d, in which %s had already been elected.", t.Node, t.Term, before.Node)
+	// Only the trace has each election exactly once.
+	if last := s.latest[t.Node]; t.seen != "" && last == t.Term {
+		return
+	}
+	s.latest[t.Node] = t.Term
+	s.assert(oneLeader, !again || t.seen != "" && before.Node == t.Node, before, t,
+		"%s was elected leader in term %d, in which %s had already been elected.", t.Node, t.Term, before.Node)
 }
 
 // apply checks the entries that a node has applied.
@@ -214,19 +257,30 @@ func (s *asserter) apply(n *nodeState, t Transition) {
 	}
 }
 
-// state checks a state that a node reported. States at the same index must be equal.
+// state checks a state in the trace.
 func (s *asserter) state(t Transition) {
 	if s.newest.Node == "" || t.Index > s.newest.Index {
 		s.newest = t
 	}
+	s.sameState(t)
+}
+
+// sameState checks that the states at the same index are equal.
+func (s *asserter) sameState(t Transition) {
 	before, known := s.states[t.Index]
 	if !known {
 		s.states[t.Index] = t
 		return
 	}
 	s.assert(statesSame, before.Revision == t.Revision && before.Hash == t.Hash, before, t,
-		"After applying the log up to index %d, %s was at revision %d with hash %s, but %s was at revision %d with hash %s.",
-		t.Index, before.Node, before.Revision, before.Hash, t.Node, t.Revision, t.Hash)
+		"After applying the log up to index %d, %s, but %s.", t.Index, before.describeState(), t.describeState())
+}
+
+func (t Transition) describeState() string {
+	if t.Event == stateEvent {
+		return fmt.Sprintf("%s had the hash %s", t.Node, t.Hash)
+	}
+	return fmt.Sprintf("%s was at revision %d with hash %s", t.Node, t.Revision, t.Hash)
 }
 
 // end checks that, once the cluster has recovered, some node has every entry that was ever applied.
@@ -248,6 +302,9 @@ func (s *asserter) end() {
 func (t Transition) String() string {
 	if t.Node == "" {
 		return "No transition was logged."
+	}
+	if t.seen != "" {
+		return t.seen
 	}
 	what := t.Event
 	switch t.Event {

@@ -29,6 +29,31 @@ type Transition struct {
 	Revision  uint64  // of the state
 	Hash      string  // of the state
 	Left      int     // stop, fail: leaked goroutines
+
+	// These are set only if the transition comes from a view, or from another kind of line.
+	seen     string        // describes that source in a sentence
+	time     time.Duration // since the start of the run; 0 if it is unknown
+	unsynced bool          // term, vote: a crash may undo it, since no other node need know of it
+}
+
+// The events that views and other logs show too. The trace has no stateEvent, which has the Hash at
+// an Index.
+const (
+	startEvent = "start"
+	termEvent  = "term"
+	voteEvent  = "vote"
+	roleEvent  = "role"
+	stateEvent = "state"
+)
+
+const leaderRole = "Leader"
+
+func (t Transition) isElection() bool { return t.Event == roleEvent && t.Role == leaderRole }
+
+// asElection returns the transition in which t's node has won the election of t's term.
+func (t Transition) asElection() Transition {
+	t.Event, t.Role, t.unsynced = roleEvent, leaderRole, false
+	return t
 }
 
 // Entry is a log entry that was applied.

@@ -11,6 +11,7 @@ import (
 	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/history/faultclass"
+	"rift/internal/history/injection"
 )
 
 // An excuse is a reason why a failure to recover may not be a violation, with advice on how to find
@@ -149,7 +150,7 @@ func passes(f faultSpan, inject history.Evidence) bool {
 	switch {
 	case f.restarts || f.strain == corrupted || inject.Has(history.EffectChange):
 		return false
-	case inject.BaseKind() == "corrupt": // a node may have stored what it received
+	case injection.AltersMessages(inject): // a node may have stored what it received
 		return false
 	}
 	return f.class == faultclass.Clocks || f.strain != unstrained || inject.Has(history.EffectPause) || len(inject.Links) > 0

@@ -131,7 +131,7 @@ func (e Evidence) kinds() (kinds []faultKind, problems []problem) {
 		k := &kinds[at]
 		k.picked = (k.picked || k.planned == 0) && (planned.Trigger.Picks() || planned.Trigger.MayMiss())
 		k.mayMiss = (k.mayMiss || k.planned == 0) && planned.Trigger.MayMiss()
-		k.chained = k.chained || planned.Lane == history.ChainLane || planned.Lane == history.ProvokeLane
+		k.chained = k.chained || planned.Lane == history.ChainLane || planned.Lane == history.ProvokeLane || planned.InStorm()
 		k.planned++
 		admin := slices.ContainsFunc(steps[planned.ID], func(s history.Evidence) bool { return s.Has(history.EffectAdmin) })
 		k.optional = k.optional || generated && (admin || planned.Lane == adminLane)

@@ -58,3 +58,6 @@ func Healed(evidence []history.Evidence, injected history.Evidence) time.Duratio
 	}
 	return history.Never
 }
+
+// AltersMessages reports whether a fault may let a node receive what no other has sent.
+func AltersMessages(e history.Evidence) bool { return e.BaseKind() == "corrupt" }

@@ -31,8 +31,8 @@ type Line struct {
 	Text  string
 	At    time.Duration // since the start of the run
 	Timed bool          // At is known
-
-	offset int64
+	// Offset is where it begins in its file.
+	Offset int64
 }
 
 // Read reads the logs of a run.
@@ -74,7 +74,7 @@ func readLines(path string) (lines []Line, err error) {
 			return lines, errors.New("the file is larger than 64 MB; the rest was skipped")
 		}
 		if len(in.Bytes()) > 0 {
-			lines = append(lines, Line{Text: string(bytes.ToValidUTF8(in.Bytes(), []byte("\uFFFD"))), offset: offset})
+			lines = append(lines, Line{Text: string(bytes.ToValidUTF8(in.Bytes(), []byte("\uFFFD"))), Offset: offset})
 		}
 	}
 	return lines, in.Err()

@@ -36,7 +36,7 @@ func readMarks(path string) (marks []Mark) {
 func (l Log) useMarks(marks []Mark) {
 	for i := range l.Lines {
 		line := &l.Lines[i]
-		for len(marks) > 1 && marks[1].Offset <= line.offset {
+		for len(marks) > 1 && marks[1].Offset <= line.Offset {
 			marks = marks[1:]
 		}
 		line.At, line.Timed = marks[0].Time, true

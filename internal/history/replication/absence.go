@@ -209,7 +209,8 @@ func (t *Tracker) resume(a *absence) {
 func (t *Tracker) failOver(a *absence, leaders []string) {
 	a.replaced, t.replaced = true, append(t.replaced, a.fault)
 	if t.summary.Failovers++; a.alone {
-		t.summary.Failover = max(t.summary.Failover, history.Duration(t.now-a.began))
+		took := history.Duration(t.now - a.began)
+		t.summary.Failover, t.summary.Quickest = max(t.summary.Failover, took), leastPositive(t.summary.Quickest, took)
 	}
 	for _, name := range leaders {
 		t.node(name).deposed = true

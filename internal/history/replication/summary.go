@@ -60,6 +60,8 @@ type Profile struct {
 	Eviction  history.Duration `json:"eviction,omitempty"`
 	CatchUp   history.Duration `json:"catch_up,omitempty"` // from the heal on
 	Restart   history.Duration `json:"restart,omitempty"`  // of all nodes, until the first write
+	// Quickest is the shortest of those failovers.
+	Quickest history.Duration `json:"quickest_failover,omitempty"`
 	// SnapshotAfter is the fewest missed writes after which a node needed a snapshot.
 	SnapshotAfter int `json:"snapshot_after,omitempty"`
 	// Leaderless means that in one run, writes continued without each of the nodes in turn.
@@ -99,12 +101,13 @@ func (s Summary) Plus(other Summary) Summary {
 	s.HasLeader, s.Elects, s.Leaderless = s.HasLeader || other.HasLeader, s.Elects || other.Elects, s.Leaderless || other.Leaderless
 	s.Stateless, s.HasFiles = s.Stateless || other.Stateless, s.HasFiles || other.HasFiles
 	s.Failover, s.Eviction = max(s.Failover, other.Failover), max(s.Eviction, other.Eviction)
+	s.Quickest = leastPositive(s.Quickest, other.Quickest)
 	s.CatchUp, s.Restart = max(s.CatchUp, other.CatchUp), max(s.Restart, other.Restart)
 	s.SnapshotAfter, s.Unreplaced = leastPositive(s.SnapshotAfter, other.SnapshotAfter), max(s.Unreplaced, other.Unreplaced)
 	return s
 }
 
-func leastPositive(a, b int) int { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+func leastPositive[T cmp.Ordered](a, b T) T { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
 // FailedOver reports whether the cluster has continued without a node that it had depended on.
 func (s Summary) FailedOver() bool { return s.Failovers > 0 || s.Evictions > 0 && !s.HasLeader }

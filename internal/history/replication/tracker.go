@@ -132,6 +132,9 @@ func (t *Tracker) Aim() string {
 // the last node that a fault has taken alone.
 func (t *Tracker) Deposed() string { return t.deposed }
 
+// Writes returns how many writes have been acknowledged so far.
+func (t *Tracker) Writes() int { return t.writes.acked }
+
 // Acknowledged returns how many of the latest writes a node has acknowledged.
 func (t *Tracker) Acknowledged(name string) int {
 	return lists.Count(t.writes.recent, func(other string) bool { return other == name })

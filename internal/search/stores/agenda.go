@@ -15,6 +15,7 @@ import (
 	"rift/internal/search/soak"
 	"rift/internal/search/stores/pick"
 	"rift/internal/search/stores/provoke"
+	"rift/internal/search/trial/runspec"
 )
 
 // A soak works through a list of items. It begins with their opening runs, and then gives each item
@@ -152,6 +153,9 @@ func (s *Subject) listItems() error {
 	}
 	series.Options.Swarm, series.Without = true, s.ineffective()
 	items, err := series.Items()
+	if system, unknown := runspec.FindSystem(series.Options.System, series.Options.Program); unknown == nil {
+		s.hasStorms = len(items) > 0 && series.HasStorms(system)
+	}
 	if s.stale = false; len(items) > 0 {
 		s.items = items
 	}
@@ -171,11 +175,11 @@ func (s *Subject) hits() map[string]bool {
 }
 
 // usualFailover returns how long a failover has usually taken in some runs, or 0. Each records only
-// its slowest, and chains prolong theirs.
+// its slowest, and chains and storms prolong theirs.
 func usualFailover(runs []ledger.Run) time.Duration {
 	var times []time.Duration
 	for _, r := range runs {
-		if took := cmp.Or(r.Replication.Failover, r.Replication.Eviction); took > 0 && r.Source != pick.Chains.Name && r.Source != keptSource {
+		if took := cmp.Or(r.Replication.Failover, r.Replication.Eviction); took > 0 && !slices.Contains([]string{pick.Chains.Name, keptSource, pick.Storms.Name}, r.Source) {
 			times = append(times, time.Duration(took))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/replication"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
@@ -83,6 +84,37 @@ func TestAReplicatedStoreOpensWithAFailoverAndJepsensRecipe(t *testing.T) {
 	s.Learned.Failover = history.Duration(20 * time.Second)
 	if slow := firstRuns(t, s)[1]; slow.Test.Time >= runs[1].Test.Time || !strings.Contains(slow.Command(""), "--pace auto:20s") {
 		t.Errorf("a slow store gets %s", slow.Command(""))
+	}
+}
+
+func TestStormsShareTheOpeningOnceAFailoverIsMeasured(t *testing.T) {
+	next := func(failover time.Duration, earlier ...string) Run {
+		t.Helper()
+		s := begun(t, simulatedFile(t, replicated), t.TempDir())
+		took := history.Duration(failover)
+		s.record.Replication = replication.Summary{Events: replication.Events{Failovers: 1}, Profile: replication.Profile{Failover: took, Quickest: took}}
+		for _, source := range append([]string{"first failover"}, earlier...) {
+			s.record.Runs = append(s.record.Runs, ledger.Run{Source: source, Outcome: ledger.OutcomeValid, Cost: took, Replication: s.record.Replication})
+			s.record.Turns[source]++
+		}
+		run, err := lists.First(s.Sources(), func(from soak.Source) bool { return from.Opening > 0 }).Next(1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return run
+	}
+	first := next(time.Second)
+	if pace := first.Test.Pace.Fixed(); first.Style != "storm" || first.Test.Nodes != 3 || first.Test.Disk != "" || pace < 400*time.Millisecond || pace > time.Second {
+		t.Errorf("the second run is %s", first.Command(""))
+	}
+	if run := next(time.Second, "storm"); run.Style == "storm" {
+		t.Error("the third run is a storm too")
+	}
+	if run := next(time.Second, "storm", "restarts"); run.Style != "storm" || !slices.Contains(run.Test.Nemesis, "power") {
+		t.Errorf("the fourth run is %s", run.Command(""))
+	}
+	if run := next(time.Minute); run.Style != "overlaps" {
+		t.Errorf("the second run of a slow store has %s", run.Style)
 	}
 }
 

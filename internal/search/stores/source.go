@@ -55,7 +55,7 @@ func (s *Subject) sequences() (all []sequence) {
 
 // sequenceNamed returns the item or the other sequence that has a name.
 func (s *Subject) sequenceNamed(name string) (sequence, bool) {
-	return lists.Find(append(s.sequences(), lists.Map(s.items, s.sequenceOf)...), func(q sequence) bool { return q.name == name })
+	return lists.Find(append(s.sequences(), lists.Map(append(slices.Clip(s.items), pick.Storms), s.sequenceOf)...), func(q sequence) bool { return q.name == name })
 }
 
 // searchSources returns the sources that look for new failures, if they can start a run now.
@@ -69,6 +69,9 @@ func (s *Subject) searchSources() (all []soak.Source) {
 			run, err := s.draw(q)
 			return s.boots.share(run), err
 		}})
+	}
+	if from, ok := s.storms(); ok {
+		all = append(all, from)
 	}
 	if len(s.items) > 0 {
 		all = append(all, s.agenda())

@@ -44,8 +44,9 @@ type Subject struct {
 	stale          bool           // the soak has learned something since they were listed
 	unfit          map[string]int // how often an item could not have a run
 	memory         memory
-	functions      functions       // zero unless the program's are known
-	favoured       []string        // the items that reach changed code
+	functions      functions // zero unless the program's are known
+	favoured       []string  // the items that reach changed code
+	hasStorms      bool
 	hasAbsence     bool            // the soak can have the run of [absenceSource]
 	doubtsFailover bool            // a run suggests that the store has none
 	sparesRoles    bool            // the store may keep its data in one of those

@@ -70,6 +70,10 @@ type MessageFilter struct {
 	Peers    []netip.Addr // at its other end
 	Content  []byte
 	Nth      int // 0 means the first
+	// If Silence is set, only the messages to one peer count: the first that has been sent none
+	// for so long.
+	Silence  time.Duration
+	Unsynced bool // the node must have written data that it has not synced
 }
 
 // A Catcher catches one message, and holds it and what follows on its connection.
@@ -142,7 +146,7 @@ func (ts *Traps) set(node string) (t *Trap, err error) {
 	if !up || !exists && !simulated {
 		return nil, nil
 	}
-	f := MessageFilter{Outgoing: trigger.On == history.OnSend, Nth: trigger.Nth}
+	f := MessageFilter{Outgoing: trigger.On != history.OnReceive, Nth: trigger.Nth, Silence: time.Duration(trigger.Silence), Unsynced: trigger.On == history.OnUnsyncedSend}
 	for _, peer := range ts.peers(node) {
 		if address := seeClients(c).Peer(peer).Addr(); address.IsValid() {
 			f.Peers = append(f.Peers, address)
@@ -194,7 +198,9 @@ func (ts *Traps) event(t *Trap) history.Event {
 	if match := ts.planned.Trigger.Match; match != "" {
 		what += fmt.Sprintf(" with %q", match)
 	}
-	e.Text = fmt.Sprintf(format, t.node, what, e.Peer)
+	if e.Text = fmt.Sprintf(format, t.node, what, e.Peer); t.filter.Unsynced {
+		e.Text += " while it had unsynced data"
+	}
 	return e
 }
 

@@ -240,9 +240,15 @@ var checkerRows = []checkerRow{
 	},
 	{
 		code: "replicas.Invariants", name: "invariants",
-		guarantee: "[Raft's safety properties](../node/testing.md#invariants)",
+		guarantee: "[one leader and one vote in a term, and terms that never fall](verdicts.md#invariants)",
 		cost:      "O(n)", source: "Ongaro & Ousterhout, 2014",
 		rejects: "checker/internal/replicas/invariants_test.go",
+	},
+	{
+		code: "replicas.unmatchedPatterns", name: "invariants",
+		guarantee: "each of the system file's patterns for those matches a line, or the run is unknown",
+		cost:      "O(n)",
+		rejects:   "checker/internal/replicas/observe_test.go",
 	},
 	{
 		code: "replicas.EachGroup", name: "convergence, invariants",

@@ -23,6 +23,7 @@ type network struct {
 	hosts map[netip.Addr]*Machine
 	links map[[2]netip.Addr]*link.Link
 	traps []*MessageTrap
+	sent  map[[2]netip.Addr]time.Duration // when each link last got data
 }
 
 // Link returns the link from one address to another. Those of the harness lose nothing by
@@ -68,6 +69,9 @@ func (p packet) carry(arrive func()) {
 	}
 	p.passTraps(true)
 	p.passRareTraps()
+	if len(p.data) > 0 {
+		w.sent[[2]netip.Addr{p.from.Addr(), p.to.Addr()}] = w.now
+	}
 	carry(p.data, func() {
 		if w.hosts[p.to.Addr()].misses(p, resend) {
 			return
@@ -116,6 +120,15 @@ func (p packet) passTraps(outgoing bool) {
 		f := &t.filter
 		if len(p.data) == 0 || f.Outgoing != outgoing || w.hosts[own] != t.machine || !slices.Contains(f.Peers, other) || !bytes.Contains(p.data, f.Content) {
 			continue
+		}
+		if disk := t.machine.disk; f.Unsynced && (disk == nil || disk.Unsynced().Files == 0) {
+			continue
+		}
+		if f.Silence > 0 {
+			if w.now-w.sent[[2]netip.Addr{own, other}] < f.Silence {
+				continue
+			}
+			f.Silence, f.Peers = 0, []netip.Addr{other}
 		}
 		t.Message, t.last = packets.Message{From: p.from.AddrPort, To: p.to.AddrPort, Bytes: len(p.data), Quiet: w.now - t.last}, w.now
 		if f.Nth--; f.Nth <= 0 {

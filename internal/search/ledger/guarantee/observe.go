@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"rift/checker"
 	"rift/checker/txn"
 	"rift/checker/verdict"
 	"rift/harness/history"
@@ -161,6 +162,9 @@ func tallyOf(test history.Test, report verdict.Report, reads replication.Compari
 	isolates := slices.Contains(test.Guarantees, history.Isolation)
 	for _, r := range report.Results {
 		if isMeta(r) || r.Checker == "availability" && r.Verdict == verdict.Valid { // it only measures
+			continue
+		}
+		if r.Checker == "invariants" && r.Verdict == verdict.Valid && r.Counts[checker.CountChecked+"same-state-at-same-index"] == 0 { // it has seen only elections
 			continue
 		}
 		n := Name(r.Checks())

@@ -117,7 +117,7 @@ var briefRound = weights[*style]{
 	{5, brief(12*time.Second, style{name: "pauses", faults: among(scenarioGroups("failovers"), "pause"), workloads: only("register"), loads: pressing})},
 	{1, brief(12*time.Second, style{name: "partitions", faults: among(scenarioGroups("failovers"), "partition"), workloads: only("register"), loads: pressing})},
 	{3, brief(10*time.Second, style{name: "late messages", faults: among(scenarioGroups("elections"), "hold-traffic"), workloads: staleDetectors})},
-	{6, brief(10*time.Second, style{name: "elections", faults: scenarioGroups("elections"), workloads: staleDetectors})},
+	{6, brief(10*time.Second, style{name: storms.name, faults: choice.storm, workloads: staleDetectors})},
 
 	// Guarantees that depend on time.
 	{3, brief(10*time.Second, style{name: "clocks", faults: scenarioGroups("clocks"), workloads: staleDetectors})},

@@ -2,11 +2,9 @@ package pick
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 
 	"rift/harness"
-	"rift/harness/history"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 )
@@ -29,22 +27,9 @@ var chains = &style{
 }
 
 // forChains fits a run of chains to the time that the store takes for a failover, and returns its
-// load. A chain needs time rather than operations, and virtual time is cheap while there are few.
-// Clumps still leave a node with many unconfirmed writes.
+// load.
 func (s Series) forChains(o runspec.Options) (runspec.Options, weights[load]) {
-	const failovers, quickest, longest = 80, 300 * time.Millisecond, 5 * time.Minute
-	pace := max(cmp.Or(o.Pace.Fixed(), s.Failover, nemesis.ChainPace), quickest).Round(100 * time.Millisecond)
-	if o.Pace = cmp.Or(o.Pace, history.Pace(pace.String())); !s.Options.Fixed.Time {
-		o.Time = min(failovers*pace, longest)
-	}
-	if o.Holds == nil { // its own holds are aimed
-		o.Holds = []string{history.NoHolds}
-	}
-	least := max(2, int(10/pace.Seconds()))
-	rate := values{fmt.Sprint(least, "..", least*5/2)}
-	clump := values{fmt.Sprint(pace.Milliseconds()/4, "ms..", pace.Milliseconds()*3/2, "ms")}
-	return o, weights[load]{
-		{2, load{simulated: runspec.Traffic{Clients: values{"12..30"}, Rate: rate}}},
-		{1, load{simulated: runspec.Traffic{Clients: values{"24..56"}, Rate: rate, Clump: clump}}},
-	}
+	const failovers, longest, perFailover = 80, 5 * time.Minute, 10
+	pace := paceOf(o, cmp.Or(s.Failover, nemesis.ChainPace))
+	return s.paced(o, pace, min(failovers*pace, longest), perFailover/pace.Seconds())
 }

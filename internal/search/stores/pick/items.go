@@ -68,13 +68,19 @@ func (s Series) Items() ([]Item, error) {
 		slices.SortStableFunc(rest, func(a, b Item) int { return cmp.Compare(a.openingTime(), b.openingTime()) })
 	}
 	first := l.scenarios(firstFailover, overlaps)
+	if s.HasStorms(system) { // they have the elections, and all overlaps but those of a larger cluster
+		first = l.scenarios(firstFailover)
+		rest = append(slices.DeleteFunc(rest, func(it Item) bool { return it.style == elections }), l.scenarios(overlaps)...)
+	}
 	if at := slices.IndexFunc(rest, func(it Item) bool { return it.style == messages }); at >= 0 && !s.Learned.HasLeader && !s.Learned.FailedOver() {
 		rest[at].Weight = randomWeight // it may be an application whose services have several instances
 		first = slices.Insert(first, min(1, len(first)), rest[at])
 		rest = slices.Delete(rest, at, at+1)
 	}
 	// Cheap and concentrated runs go before the scenarios that only add further kinds of fault.
-	cheap := len(rest) - lists.Count(rest, func(it Item) bool { return it.style == eachFault || it.style == elections || it.style == clocks })
+	cheap := len(rest) - lists.Count(rest, func(it Item) bool {
+		return slices.Contains([]*style{eachFault, elections, clocks, overlaps}, it.style)
+	})
 	novel, others := l.workloads()
 	later := interleave(hits, interleave(novel, l.settings()), slices.Concat(random, l.scenarios(idle)))
 	return slices.Concat(l.scenarios(objectErrors), first, l.scenarios(objectCrashes), l.moreObjectErrors(), l.features(), rest[:cheap], probes, later, rest[cheap:], others), nil

@@ -128,8 +128,11 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 		o.Holds = []string{history.AllHolds}
 	}
 	loads := picked.loads
-	if name == Chains.Name {
+	switch name {
+	case Chains.Name:
 		o, loads = s.forChains(o)
+	case Storms.Name:
+		o, loads = s.forStorm(o)
 	}
 	l := loads.pick(r)
 	if s.Cluster == history.Simulated {

@@ -72,6 +72,9 @@ func (s Series) staging(it Item, n uint64, system harness.System, seed int64) ru
 // that the style prefers, and then one of all.
 func (s Series) workloadOf(st *style, n, offset uint64) string {
 	own := s.preferred(st)
+	if st.keepsWorkloads && own != nil {
+		return own[n%uint64(len(own))]
+	}
 	round := uint64(len(own) + 1)
 	if n%round < round-1 {
 		return own[n%round]

@@ -43,8 +43,9 @@ type style struct {
 	largest            bool // it takes the largest of them
 	// workloads lists groups of workloads, in order of preference. The style uses the first of
 	// which the store has any. Otherwise it takes turns with the other styles at all workloads.
-	workloads    [][]use
-	allWorkloads bool // it gives each workload a turn of its own instead
+	workloads      [][]use
+	allWorkloads   bool // it gives each workload a turn of its own instead
+	keepsWorkloads bool // as an item, it has no turn at the others, which need more load
 
 	lengths    weights[time.Duration] // of the main phase, but at most that of the options
 	loads      weights[load]

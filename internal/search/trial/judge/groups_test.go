@@ -1,6 +1,8 @@
 package judge
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -26,13 +28,19 @@ func TestMembersAreComparedWithinTheirGroup(t *testing.T) {
 
 func TestEachGroupHasALeaderOfItsOwn(t *testing.T) {
 	for leaders, want := range map[string]checker.Verdict{"n1 n3": checker.Valid, "n1 n3 n4": checker.Invalid} {
-		var trace []checker.Transition
+		log := filepath.Join(t.TempDir(), "n1.log")
+		var lines strings.Builder
 		watch, broken := checker.NewGroupWatch(twoGroups), false
 		for node := range strings.FieldsSeq(leaders) {
-			trace = append(trace, checker.Transition{Node: node, Event: "role", Role: "Leader", Term: 2})
-			broken = watch.Line("level=INFO msg=trace event=role role=Leader term=2 node=" + node)
+			line := "level=INFO msg=trace event=role role=Leader term=2 node=" + node
+			lines.WriteString(line + "\n")
+			broken = watch.Line(line)
 		}
-		if r := invariants(&history.Run{Test: twoGroups}, trace).Check(t.Context(), nil); r.Verdict != want || broken != (want == checker.Invalid) {
+		if err := os.WriteFile(log, []byte(lines.String()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		invariants, _ := checker.InvariantsOf(&history.Run{Test: twoGroups, Logs: []string{log}})
+		if r := invariants.Check(t.Context(), nil); r.Verdict != want || broken != (want == checker.Invalid) {
 			t.Errorf("leaders %s: %s, ended early: %t; want %s", leaders, r.Verdict, broken, want)
 		}
 	}

@@ -47,7 +47,11 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 		}
 		checkers = append(checkers, checker.Named{Name: "final-reads", Checker: c})
 	}
-	all := slices.Concat(checkers, checkersOf(r))
+	invariants, note := checker.InvariantsOf(r)
+	if note != "" {
+		notes = append(notes, note)
+	}
+	all := slices.Concat(checkers, checkersOf(r, invariants))
 	results := checker.Run(ctx, h, all)
 	completeAnomalies(ctx, r, h, all, results)
 	if note := requireOverlap(r, checkers, results); note != "" && checker.NewReport(results, nil).Verdict == checker.Valid {
@@ -91,7 +95,7 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 
 // checkersOf returns the checkers that apply to a run besides those of its workload. Some need data
 // that not every run has.
-func checkersOf(r *history.Run) []checker.Named {
+func checkersOf(r *history.Run, invariants checker.Checker) []checker.Named {
 	var all []checker.Named
 	if canCompare(r) {
 		all = append(all, checker.Named{Name: "convergence", Checker: convergence(r)})
@@ -100,6 +104,9 @@ func checkersOf(r *history.Run) []checker.Named {
 		all = append(all, checker.Named{Name: "liveness", Checker: checker.Liveness{
 			Plan: r.Plan, Evidence: r.Evidence, Phases: r.Phases, Within: within,
 		}})
+	}
+	if c := checker.MajorityOf(r); c != nil {
+		all = append(all, checker.Named{Name: "liveness", Checker: c})
 	}
 	if slices.ContainsFunc(r.Phases, func(p history.Phase) bool { return p.Recovery != nil }) {
 		all = append(all, checker.Named{Name: "recovery", Checker: checker.Recovery{
@@ -115,9 +122,8 @@ func checkersOf(r *history.Run) []checker.Named {
 	}) {
 		all = append(all, checker.Named{Name: "refusals", Checker: checker.Refusals{Evidence: r.Evidence}})
 	}
-	// An unreadable log is reported by the node-logs checker.
-	if trace, err := checker.ReadTrace(r.Logs); err == nil && len(trace) > 0 {
-		all = append(all, checker.Named{Name: "invariants", Checker: invariants(r, trace)})
+	if invariants != nil {
+		all = append(all, checker.Named{Name: "invariants", Checker: invariants})
 	}
 	for _, f := range Further {
 		if c := f.Of(r); c != nil {
@@ -228,16 +234,6 @@ func convergence(r *history.Run) checker.Checker {
 	}
 	return checker.EachGroup{Groups: r.Test.Groups, Of: func(group string) checker.Checker {
 		return checker.Convergence{Views: history.GroupViews(r.Views, group), Phases: r.Phases}
-	}}
-}
-
-// invariants returns the checker of Raft's invariants: among all nodes, or within each group.
-func invariants(r *history.Run, trace []checker.Transition) checker.Checker {
-	if len(r.Test.Groups) == 0 {
-		return checker.Invariants{Trace: trace, Phases: r.Phases}
-	}
-	return checker.EachGroup{Groups: r.Test.Groups, Of: func(group string) checker.Checker {
-		return checker.Invariants{Trace: checker.GroupTrace(trace, r.Test, group), Phases: r.Phases}
 	}}
 }
 

@@ -38,7 +38,7 @@ func isAdaptive(lane string, plan []history.PlannedFault) bool {
 	case history.ProvokeLane, runspec.BesideLane:
 		return nemesis.Provokes(plan)
 	}
-	return false
+	return strings.HasPrefix(lane, history.StormLanes)
 }
 
 // deviation returns how a run has departed from a line of its plan, and the fix. A line that

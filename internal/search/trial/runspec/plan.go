@@ -10,7 +10,9 @@ import (
 	"rift/harness"
 	"rift/harness/gen"
 	"rift/harness/history"
+	"rift/harness/sim"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/nemesis"
 	"rift/workloads"
 )
@@ -90,6 +92,11 @@ func (s Spec) scenarios() []history.PlannedFault {
 	plan := nemesis.Schedule(t.Seed, length, s.faults)
 	if slowness := nemesis.Slowness(t); nemesis.HasChains(plan) {
 		plan = nemesis.Stretch(nemesis.Schedule(t.Seed, time.Duration(float64(length)/slowness), s.faults), slowness)
+	}
+	if nemesis.HasStorm(plan) { // it depends on the cluster too
+		plan = nemesis.Storm(t, lists.Filter(s.faults, func(c nemesis.Choice) bool {
+			return !t.OnWasm() || slices.Contains(sim.Kinds(), c.Kind.Name)
+		}))
 	}
 	if t.OnWasm() && !nemesis.HasChains(plan) {
 		plan = nemesis.WithoutCallTriggers(plan)
