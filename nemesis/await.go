@@ -97,14 +97,16 @@ func (t *triggered) await(ctx context.Context) (o *occasion, err error) {
 // fault has blocked a call in vain, until that node is free: its holder may be waiting for it.
 func (t *triggered) watched(ctx context.Context) []string {
 	nodes := []string{cmp.Or(t.planned.Trigger.Node, t.series.node)}
-	if t.planned.Trigger.AtRare() { // other nodes react to a fault too
+	if t.planned.Trigger.AtRare() || t.planned.Trigger.Others { // other nodes react to a fault too
 		nodes[0] = t.planned.Trigger.Node
 	}
 	if nodes[0] == "" {
 		nodes = slices.Clone(fault.Candidates(ctx, t.Cluster, network.NodeTarget(t.planned.Target)))
 	}
 	t.held = slices.DeleteFunc(t.held, func(node string) bool { return t.Cluster.Board().FreeFor(node, t.planned.ID) })
-	return slices.DeleteFunc(nodes, func(node string) bool { return slices.Contains(t.held, node) })
+	return slices.DeleteFunc(nodes, func(node string) bool {
+		return slices.Contains(t.held, node) || t.planned.Trigger.Others && node == t.series.node
+	})
 }
 
 func (t *triggered) awaitCall(ctx context.Context, nodes []string) (*occasion, error) {

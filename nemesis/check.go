@@ -27,7 +27,7 @@ func Fit(plan []history.PlannedFault, s Setting) error {
 		if watchesDisk(p.Trigger) && s.OwnDisk {
 			return fmt.Errorf("cannot inject %s %s: that needs a lossy disk, but --disk selects the machine's own", p.Kind, p.Trigger)
 		}
-		if (p.Trigger.AtFunction() || p.Trigger.AtRare() || atUnsyncedSend(p.Trigger) || p.Trigger != nil && p.Trigger.Silence > 0) && s.Test.Engine != history.Native {
+		if (p.Trigger.AtFunction() || p.Trigger.AtRare() || atUnsyncedSend(p.Trigger)) && s.Test.Engine != history.Native {
 			return fmt.Errorf("cannot inject %s %s: that needs `rift sim` with a system file, or with --engine native", p.Kind, p.Trigger)
 		}
 		if p.Trigger.AtMessage() && p.Trigger.Peer == "" && s.Test.Nodes+s.Test.Spares == 1 {

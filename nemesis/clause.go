@@ -24,7 +24,7 @@ import (
 // The words that begin the fields of a trigger. One of eventFields names the event.
 var (
 	eventFields   = []string{history.OnBefore, history.OnAfter, "on"}
-	triggerFields = slices.Concat(eventFields, []string{"nth", "straddle", "silence", "by", "to", "from", "during", "since", "plus", "stall", "within", "latest"})
+	triggerFields = slices.Concat(eventFields, []string{"nth", "straddle", "by", "to", "from", "during", "since", "plus", "stall", "within", "latest"})
 )
 
 // The words of a trigger that take no value.
@@ -32,6 +32,9 @@ const (
 	wordOptional = "optional"
 	wordThen     = "then"
 )
+
+// wordOthers follows "by" in place of a node.
+const wordOthers = "others"
 
 // namedEvents are the events that follow "on".
 var namedEvents = []string{
@@ -71,13 +74,12 @@ func (l *line) setTrigger(field, value string) (err error) {
 		if t.Straddle, err = strconv.Atoi(value); err != nil || t.Straddle < 1 {
 			return fmt.Errorf("invalid straddle %q: must be an integer of at least 1", value)
 		}
-	case "silence":
-		d, err := parsePositive(field, value)
-		t.Silence = history.Duration(d)
-		return err
 	case "by":
+		if t.Others = value == wordOthers; t.Others {
+			break
+		}
 		if t.Node = value; len(fault.NamedNodes(value)) != 1 {
-			return fmt.Errorf("invalid by %q: must be one node, such as n2", value)
+			return fmt.Errorf("invalid by %q: must be one node, such as n2, or %s", value, wordOthers)
 		}
 	case "to", "from":
 		if t.Peer = value; value != fault.Clients && len(fault.NamedNodes(value)) != 1 {
@@ -169,9 +171,7 @@ func (l line) checkTrigger() error {
 		return fmt.Errorf(`"stall" needs a file call or a crash point, not %s; use "plus"`, t.On)
 	case t.Straddle > 0 && t.Call == "":
 		return fmt.Errorf(`"straddle" needs a file call, not %s`, t.On)
-	case t.Silence > 0 && t.On != history.OnSend:
-		return fmt.Errorf(`"silence" needs "on send", not %s`, t.On)
-	case t.Node != "" && !t.AtNode():
+	case (t.Node != "" || t.Others) && !t.AtNode():
 		return fmt.Errorf(`"by" needs a file call, a crash point, a message, a request, a function or a log line, not %s`, t.On)
 	case slices.Contains(l.given, "to") && (!t.AtMessage() || t.On == history.OnReceive):
 		return fmt.Errorf(`"to" needs "on send", not %s`, t.On)
@@ -185,6 +185,8 @@ func (l line) checkTrigger() error {
 		return errors.New(`"nth" cannot be used with rare-code, which sees each place only once; use "on function"`)
 	case t.SinceHeal && !t.Then:
 		return errors.New(`"since heal" needs "then", which names the fault`)
+	case t.Others && !t.Then:
+		return errors.New(`"by others" needs "then", which names the fault`)
 	case t.Then && l.every > 0:
 		return errors.New(`"then" follows one fault, so it cannot have "every"`)
 	case t.Then && t.AtStart():
@@ -220,11 +222,10 @@ func triggerText(t history.Trigger) string {
 	if t.Straddle > 0 {
 		text += fmt.Sprintf(" straddle %d", t.Straddle)
 	}
-	if t.Silence > 0 {
-		text += " silence " + t.Silence.String()
-	}
 	if t.Node != "" {
 		text += " by " + t.Node
+	} else if t.Others {
+		text += " by " + wordOthers
 	}
 	switch {
 	case t.Peer == "":

@@ -106,7 +106,7 @@ func (l *line) take(words []string) ([]string, error) {
 		return words[1:], cmp.Or(l.once(word), l.setTrigger(word, ""))
 	case (word == wordOptional || word == wordThen) && l.kind == "" && !isKind(word):
 		return nil, fmt.Errorf(`%q needs an event right after it, as in "%[1]s before sync:*.log"`, word)
-	case slices.Contains(lineFields, word) && (word != "since" && word != "silence" || l.kind != "" || !isKind(word)): // a user's fault may have that name
+	case slices.Contains(lineFields, word) && (word != "since" || l.kind != "" || !isKind(word)): // a user's fault may have that name
 		if len(words) < 2 {
 			return nil, fmt.Errorf("missing value after %q", word)
 		}

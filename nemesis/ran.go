@@ -85,7 +85,7 @@ func (s carriedOut) describe(p history.PlannedFault, start time.Duration, earlie
 		s.inject.Nodes = s.heal.Nodes
 	}
 	f := aimedAtHit(p, s.inject)
-	if p.Lane == history.ChainLane || p.Lane == history.ProvokeLane { // its faults overlap
+	if p.Lane == history.ChainLane || p.Lane == history.ProvokeLane || rages(p) { // its faults overlap
 		f, earliest = unchained(f), 0
 	}
 	f.UntilFailover = false // its time includes the wait
@@ -141,11 +141,8 @@ func tiedToEvent(f history.PlannedFault, e history.Evidence, start time.Duration
 	if t.AtMessage() {
 		t.Peer, lead = event.Peer, event.Lead
 	}
-	if t.Silence > 0 { // it counts from the end of that
-		t.Nth, lead = planned.Nth, time.Duration(t.Silence)
-	}
 	if t.AtNode() {
-		t.Node = event.Node
+		t.Node, t.Others = event.Node, false
 	}
 	t.Within, t.Anyway = history.Duration((lead + replayWait).Truncate(time.Millisecond)), event.Nearest
 	f.Trigger, f.At = &t, max(earliest, history.Duration((event.Time-lead-start).Truncate(time.Millisecond)))

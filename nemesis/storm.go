@@ -40,23 +40,20 @@ type stormLane struct {
 	chance      float64 // that a storm has the lane
 	length, gap span
 	// aim sets a fault's target, arguments and trigger. If it is nil, the kind picks them.
-	aim    func(storm, *history.PlannedFault)
-	native bool // only the simulation of unmodified programs has its trigger
+	aim func(storm, *history.PlannedFault)
 }
 
 // stormLanes lists the lanes of a storm. Most storms have only a few, since one kind of fault can
 // hide what another shows: a restart, for example, clears what an election has left in memory.
 var stormLanes = []stormLane{
-	{"cuts", []Kind{network.Partition}, 1, span{0.7, 3}, span{0.01, 1.5}, storm.cut, false},
-	{"crashes", []Kind{processes.Kill, disks.Power, disks.Power}, 0.5, span{0.002, 1}, span{0.5, 4}, storm.crash, false},
-	{"voters", []Kind{processes.Kill, disks.Power}, 0.6, span{0.002, 0.2}, span{0.7, 3}, storm.inElection, true},
-	{"candidates", []Kind{network.Partition, network.Partition, network.Hold, processes.Pause}, 0.6, span{0.3, 3}, span{0.7, 3}, storm.inElection, true},
-	{"resets", []Kind{network.Close}, 0.4, span{0.01, 0.02}, span{0.5, 4}, storm.reset, false},
-	{"late", []Kind{network.Hold}, 0.35, span{0.2, 3}, span{1, 5}, storm.hold, false},
-	{"pauses", []Kind{processes.Pause}, 0.2, span{0.2, 2.5}, span{1, 5}, storm.leaderOrOne, false},
-	{"disks", []Kind{disks.Slow}, 0.3, span{1, 5}, span{0.5, 4}, storm.slowSync, false},
-	{"transfers", []Kind{members.Transfer}, 0.35, span{0.1, 0.5}, span{0.5, 4}, nil, false},
-	{"members", []Kind{members.Change}, 0.35, span{1, 4}, span{0.5, 3}, storm.change, false},
+	{"cuts", []Kind{network.Partition}, 1, span{0.7, 3}, span{0.01, 1.5}, storm.cut},
+	{"crashes", []Kind{processes.Kill, disks.Power, disks.Power}, 0.5, span{0.002, 1}, span{0.5, 4}, storm.crash},
+	{"resets", []Kind{network.Close}, 0.4, span{0.01, 0.02}, span{0.5, 4}, storm.reset},
+	{"late", []Kind{network.Hold}, 0.35, span{0.2, 3}, span{1, 5}, storm.hold},
+	{"pauses", []Kind{processes.Pause}, 0.2, span{0.2, 2.5}, span{1, 5}, storm.leaderOrOne},
+	{"disks", []Kind{disks.Slow}, 0.3, span{1, 5}, span{0.5, 4}, storm.slowSync},
+	{"transfers", []Kind{members.Transfer}, 0.35, span{0.1, 0.5}, span{0.5, 4}, nil},
+	{"members", []Kind{members.Change}, 0.35, span{1, 4}, span{0.5, 3}, storm.change},
 }
 
 // Further numbers of a storm, with times in failovers.
@@ -64,7 +61,7 @@ var (
 	// A slow link widens each race of an election, and keeps several messages in flight.
 	slowLinkChance, linkDelay = 0.85, span{0.005, 0.15}
 	// Each node has a lane in which it loses power as it sends a message ahead of its sync.
-	unsyncedLane = stormLane{"unsynced-", []Kind{disks.Power}, 0.4, span{0.002, 0.5}, span{2, 8}, nil, true}
+	unsyncedLane = stormLane{"unsynced-", []Kind{disks.Power}, 0.4, span{0.002, 0.5}, span{2, 8}, nil}
 	// How long a fault waits for its event, and how long each step after the storm lasts.
 	eventWait, tourStep = 4.0, 0.4
 )
@@ -95,7 +92,8 @@ func drawStorm(t history.Test, choices []Choice) (plan []history.PlannedFault) {
 	for i := 0; i < t.Nodes && len(t.Roles) == 0; i++ {
 		s.nodes = append(s.nodes, fmt.Sprint("n", i+1))
 	}
-	lanes := s.pickLanes()
+	rotor, rotates := s.pickRotor()
+	lanes := s.pickLanes(rotor, rotates)
 	changesMembers := slices.ContainsFunc(lanes, func(l stormLane) bool { return l.kinds[0].Name == members.Change.Name })
 	// A new voter may not know of its vote yet, so a majority need not serve after a change.
 	after := s.aftermath(t.Nodes, !changesMembers && len(s.nodes) > SmallCluster)
@@ -105,6 +103,9 @@ func drawStorm(t history.Test, choices []Choice) (plan []history.PlannedFault) {
 		delay := s.pick(linkDelay)
 		f.Lane, f.For, f.Args = history.StormLanes+"links", to, map[string]string{"delay": delay.String(), "jitter": (delay / 2).String()}
 		plan = append(plan, f)
+	}
+	if rotates {
+		plan = append(plan, s.rotate(rotor, from, to)...)
 	}
 	// A cluster that never commits anything has nothing to lose. So each further lane lengthens the
 	// gaps in all of them.
@@ -137,17 +138,24 @@ func stormKinds(choices []Choice) (kinds []string) {
 // takers lists the kinds of fault that take a leader away, the most revealing first.
 var takers = []Kind{network.Partition, processes.Pause, processes.Kill, disks.Power}
 
-// pickLanes returns the lanes of a storm, with only the kinds of fault that it can have.
-func (s storm) pickLanes() (lanes []stormLane) {
-	for i, l := range stormLanes {
-		if l.kinds = s.available(l.kinds); i == 0 && len(l.kinds) == 0 { // it causes most elections
-			l.kinds, l.aim = s.available(takers), storm.leaderOrOne
-		}
-		if s.Float64() < l.chance && len(l.kinds) > 0 && (s.native || !l.native) {
+// pickLanes returns the lanes of a storm, with only the kinds of fault that it can have. A rotation
+// takes the place of the first. It needs the nodes that it has left, so it has fewer others.
+func (s storm) pickLanes(r rotor, rotates bool) (lanes []stormLane) {
+	first, share := stormLanes[0], 1.0
+	if first.kinds = s.available(first.kinds); rotates {
+		first, share = s.restarts(r), 0.3
+	} else if len(first.kinds) == 0 { // it causes most elections
+		first.kinds, first.aim = s.available(takers), storm.leaderOrOne
+	}
+	if s.Float64() < first.chance && len(first.kinds) > 0 {
+		lanes = append(lanes, first)
+	}
+	for _, l := range stormLanes[1:] {
+		if l.kinds = s.available(l.kinds); s.Float64() < share*l.chance && len(l.kinds) > 0 {
 			lanes = append(lanes, l)
 		}
 	}
-	if _, ok := s.fault(disks.Power, One); !ok || !s.native || len(s.nodes) < 2 || s.Float64() >= unsyncedLane.chance {
+	if _, ok := s.fault(disks.Power, One); !ok || !s.native || len(s.nodes) < 2 || s.Float64() >= share*unsyncedLane.chance {
 		return lanes
 	}
 	for _, node := range s.nodes {
@@ -226,17 +234,6 @@ func (s storm) crash(f *history.PlannedFault) {
 	if s.IntN(2) == 0 {
 		f.Trigger = &history.Trigger{On: history.OnPoint, Stage: history.StageServing, Within: s.failovers(eventWait / 2), Anyway: true}
 	}
-}
-
-// inElection hits a node at one of its first messages to a peer after a silence. Followers do not
-// talk to each other, so those are the steps of an election, or of a return after a cut.
-func (s storm) inElection(f *history.PlannedFault) {
-	s.retarget(f, One)
-	s.retarget(f, IsolateOne)
-	if f.Kind == network.Hold.Name && f.Target == One {
-		f.Args = map[string]string{"mode": "message"}
-	}
-	f.Trigger = &history.Trigger{On: history.OnSend, Silence: s.failovers(0.5), Nth: 1 + s.IntN(1+s.IntN(5)), Within: s.failovers(eventWait)}
 }
 
 func (s storm) reset(f *history.PlannedFault) {

@@ -70,7 +70,7 @@ func TestExpandNamesLineAndField(t *testing.T) {
 		"at 1s every 2s times 0 kill for 1s":         `invalid times "0"`,
 		"at 1s kill n1,n1 for 1s":                    "or node names such as n1,n3",
 		"at 1s kill n01 for 1s":                      "invalid kill target",
-		"at 1s kill leader fro 1s":                   `invalid field "fro" (did you mean "for"?): must be one of at, every, times, for, until, lane, before, after, on, nth, straddle, silence, by, during, since, plus, stall, within, latest, or name=value`,
+		"at 1s kill leader fro 1s":                   `invalid field "fro" (did you mean "for"?): must be one of at, every, times, for, until, lane, before, after, on, nth, straddle, by, during, since, plus, stall, within, latest, or name=value`,
 	} {
 		if _, err := Expand(given, 1, time.Minute); err == nil || !strings.Contains(err.Error(), mention) {
 			t.Errorf("%q gave %v, which should mention %q", given, err, mention)

@@ -84,13 +84,19 @@ func (r *Runner) runTriggered(ctx, waiting context.Context, s *series, armed fun
 		sched.Sleep(waiting, rearmTime)
 	}
 	if p.Trigger.Anyway && ctx.Err() == nil {
-		r.beforeInjection(ctx, s, s.node)
+		node := s.node
+		if p.Trigger.Others {
+			if others := t.watched(ctx); len(others) > 0 {
+				node = others[t.random.IntN(len(others))]
+			}
+		}
+		r.beforeInjection(ctx, s, node)
 		t.open()
 		r.add(a)
 		r.countTurn(1)
 		near := ctx
-		if s.node != "" && !p.Trigger.AtRare() {
-			near = fault.OnOccasion(ctx, fault.Occasion{Fault: p.ID, Node: s.node})
+		if node != "" && !p.Trigger.AtRare() {
+			near = fault.OnOccasion(ctx, fault.Occasion{Fault: p.ID, Node: node})
 		}
 		e, err := r.inject(near, a, r.Record.Now()+time.Duration(p.For/2))
 		if !p.Trigger.SinceHeal || p.Trigger.Within > noWait {

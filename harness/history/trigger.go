@@ -67,8 +67,6 @@ type Trigger struct {
 	// the stage that the node must be in; empty: any but start
 	Stage string `json:"stage,omitempty"`
 	Nth   int    `json:"nth,omitempty"` // which occurrence on a node; 0 means the first
-	// send: only the messages count that begin with the first to a peer after a silence this long
-	Silence Duration `json:"silence,omitempty"`
 	// how many writes or syncs it may then skip, until their file is unsynced in several pages
 	Straddle int `json:"straddle,omitempty"`
 	// the time from the event to the injection, during which a call, message or thread stays
@@ -85,6 +83,9 @@ type Trigger struct {
 	Then bool `json:"then,omitempty"`
 	// with Then, the wait begins as that fault is healed
 	SinceHeal bool `json:"since_heal,omitempty"`
+	// with Then, the event must occur on any node but that one, and a message must be between two
+	// such nodes
+	Others bool `json:"others,omitempty"`
 	// the run counts even if the event never occurs
 	Optional bool `json:"optional,omitempty"`
 }
@@ -186,14 +187,13 @@ func (t Trigger) String() string {
 	if t.AtMessage() && t.Match != "" {
 		text += fmt.Sprintf(" that contains %q", t.Match)
 	}
-	if t.Silence > 0 {
-		text += " after a silence of " + t.Silence.String()
-	}
 	if t.Nth > 1 {
 		text += fmt.Sprintf(" (occurrence %d)", t.Nth)
 	}
 	if t.Node != "" {
 		text += " on " + t.Node
+	} else if t.Others {
+		text += " on one of the other nodes"
 	}
 	return text + during(t.Stage)
 }

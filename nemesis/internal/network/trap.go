@@ -45,6 +45,7 @@ type Traps struct {
 	cluster fault.Cluster
 	planned history.PlannedFault
 	all     map[string]*Trap // by node
+	watched []string
 }
 
 // A Trap waits for a message on one node, and holds it.
@@ -70,9 +71,6 @@ type MessageFilter struct {
 	Peers    []netip.Addr // at its other end
 	Content  []byte
 	Nth      int // 0 means the first
-	// If Silence is set, only the messages to one peer count: the first that has been sent none
-	// for so long.
-	Silence  time.Duration
 	Unsynced bool // the node must have written data that it has not synced
 }
 
@@ -103,6 +101,7 @@ func NewTraps(c fault.Cluster, p history.PlannedFault) *Traps {
 // once.
 func (ts *Traps) Await(ctx context.Context, nodes []string) (first *Trap, e history.Event, err error) {
 	const interval = 100 * time.Millisecond // between checks for nodes that have been restarted
+	ts.watched = nodes
 	ctx, stop := context.WithCancel(ctx)
 	var (
 		wg   sync.WaitGroup
@@ -146,7 +145,7 @@ func (ts *Traps) set(node string) (t *Trap, err error) {
 	if !up || !exists && !simulated {
 		return nil, nil
 	}
-	f := MessageFilter{Outgoing: trigger.On != history.OnReceive, Nth: trigger.Nth, Silence: time.Duration(trigger.Silence), Unsynced: trigger.On == history.OnUnsyncedSend}
+	f := MessageFilter{Outgoing: trigger.On != history.OnReceive, Nth: trigger.Nth, Unsynced: trigger.On == history.OnUnsyncedSend}
 	for _, peer := range ts.peers(node) {
 		if address := seeClients(c).Peer(peer).Addr(); address.IsValid() {
 			f.Peers = append(f.Peers, address)
@@ -180,7 +179,11 @@ func (ts *Traps) peers(node string) []string {
 	if peer := ts.planned.Trigger.Peer; peer != "" {
 		return []string{peer}
 	}
-	return slices.DeleteFunc(fault.Linked(ts.cluster), func(other string) bool { return other == node })
+	all := fault.Linked(ts.cluster)
+	if ts.planned.Trigger.Others {
+		all = slices.Clone(ts.watched)
+	}
+	return slices.DeleteFunc(all, func(other string) bool { return other == node })
 }
 
 // event describes the message that a trap has caught.

@@ -69,7 +69,11 @@ func (w *watcher) enough(runs []reports.SoakRun, cpu time.Duration) bool {
 		}
 	}
 	if !w.Patient && cpu-w.ended > stallTime && len(runs) > 0 && !runs[len(runs)-1].Ended() {
-		w.Failure = &failure{Command: runs[len(runs)-1].Command, Stalled: true, Infected: w.On}
+		run := runs[len(runs)-1]
+		w.Failure = &failure{Command: run.Command, Stalled: true, Infected: logged(filepath.Join(w.dir, run.Dir), infectedLine)}
+		if len(w.Failure.Infected) == 0 { // its logs may not have been written yet
+			w.Failure.Infected = w.On
+		}
 	}
 	return w.Failure != nil
 }

@@ -35,7 +35,7 @@ type failure struct {
 	Command, Dir, Reason string
 	CPU                  time.Duration // of this run
 	Stalled              bool
-	Infected             []string // all that were on, if it has stalled
+	Infected             []string
 }
 
 // repeated is the result of repeating a failure.

@@ -20,7 +20,7 @@ import (
 func arrivals(t *testing.T, seed int64) (order string) {
 	w := &World{
 		Config:  Config{Seed: seed, Conditions: link.Conditions{Latency: time.Millisecond, Spread: 1}},
-		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine), sent: make(map[[2]netip.Addr]time.Duration)},
+		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
 	}
 	w.Rand = func(stream string) *rand.Rand { return history.Rand(seed, stream) }
 	machine := func(address string) *Machine {

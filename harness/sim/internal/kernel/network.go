@@ -23,7 +23,6 @@ type network struct {
 	hosts map[netip.Addr]*Machine
 	links map[[2]netip.Addr]*link.Link
 	traps []*MessageTrap
-	sent  map[[2]netip.Addr]time.Duration // when each link last got data
 }
 
 // Link returns the link from one address to another. Those of the harness lose nothing by
@@ -67,18 +66,26 @@ func (p packet) carry(arrive func()) {
 	if p.once {
 		carry = l.CarryOnce
 	}
-	p.passTraps(true)
-	p.passRareTraps()
-	if len(p.data) > 0 {
-		w.sent[[2]netip.Addr{p.from.Addr(), p.to.Addr()}] = w.now
+	leave := func() {
+		carry(p.data, func() {
+			if w.hosts[p.to.Addr()].misses(p, resend) {
+				return
+			}
+			p.passTraps(false)
+			arrive()
+		})
 	}
-	carry(p.data, func() {
-		if w.hosts[p.to.Addr()].misses(p, resend) {
-			return
-		}
-		p.passTraps(false)
-		arrive()
-	})
+	t := p.passTraps(true)
+	if p.passRareTraps(); t == nil {
+		leave()
+		return
+	}
+	// The packet waits on its machine, so it meets a cut that is made meanwhile.
+	release := t.release
+	t.release = func() {
+		leave()
+		release()
+	}
 }
 
 // A MessageTrap catches one message of a machine, and holds it and what follows on its connection.
@@ -110,8 +117,8 @@ func (t *MessageTrap) Release() {
 	}
 }
 
-// passTraps lets the first trap that waits for the packet catch it.
-func (p packet) passTraps(outgoing bool) {
+// passTraps lets the first trap that waits for the packet catch it, and returns that trap or nil.
+func (p packet) passTraps(outgoing bool) *MessageTrap {
 	w, own, other := p.machine.world, p.to.Addr(), p.from.Addr()
 	if outgoing {
 		own, other = other, own
@@ -124,19 +131,14 @@ func (p packet) passTraps(outgoing bool) {
 		if disk := t.machine.disk; f.Unsynced && (disk == nil || disk.Unsynced().Files == 0) {
 			continue
 		}
-		if f.Silence > 0 {
-			if w.now-w.sent[[2]netip.Addr{own, other}] < f.Silence {
-				continue
-			}
-			f.Silence, f.Peers = 0, []netip.Addr{other}
-		}
 		t.Message, t.last = packets.Message{From: p.from.AddrPort, To: p.to.AddrPort, Bytes: len(p.data), Quiet: w.now - t.last}, w.now
 		if f.Nth--; f.Nth <= 0 {
 			w.traps, w.changed, t.release = remove(w.traps, t), true, p.hold()
 			close(t.Caught)
-			return
+			return t
 		}
 	}
+	return nil
 }
 
 // Connections are some of a machine's TCP connections.

@@ -137,7 +137,7 @@ func New(c Config) (*World, error) {
 		futexes: make(map[futexKey][]*thread), requests: make(map[uint64]*request), programs: make(map[string]string),
 		codeFiles: make(map[string]*codeFile), RefusedWith: make(map[string]string),
 		files:   files{modified: make(map[fileID]time.Duration), accessed: make(map[fileID]time.Duration), locked: make(map[fileID]bool)},
-		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine), sent: make(map[[2]netip.Addr]time.Duration)},
+		network: network{links: make(map[[2]netip.Addr]*link.Link), hosts: make(map[netip.Addr]*Machine)},
 	}
 	w.temper = temper{switches: pickSwitches(w.random), delays: []float64{0, 0.0002, 0.001, 0.005}[w.random.IntN(4)]}
 	w.temper.processors, w.temper.holds = pickHolds(c.Rand(holdsStream), c.Holds)
