@@ -31,7 +31,7 @@ func TestStormsAreValidPlansOfTheChosenFaults(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, f := range plan {
-				named := f.Lane == history.TourLane || atUnsyncedSend(f.Trigger)
+				named := f.Lane == history.TourLane || f.Lane == history.StormLanes+"restarts" || atUnsyncedSend(f.Trigger)
 				if !slices.ContainsFunc(choices, func(c Choice) bool { return c.Kind.Name == f.Kind && (named || slices.Contains(c.Targets, f.Target)) }) {
 					t.Fatalf("%s was not asked for in %s", f, flag)
 				}
@@ -50,7 +50,9 @@ func TestAStormEndsWithAMajorityAndATour(t *testing.T) {
 		var after []string
 		plan := Storm(stormTest(seed, history.Native), choicesOf(t, stormFaults))
 		for _, f := range plan {
-			if lanes[f.Lane] = true; rages(f) {
+			if lanes[f.Lane] = true; f.Lane == rotationLane {
+				continue // the runner waits for its end
+			} else if rages(f) {
 				if end = max(end, f.At+f.For); f.Trigger != nil {
 					end = max(end, f.At+f.Trigger.Within+f.For)
 				}
@@ -68,9 +70,18 @@ func TestAStormEndsWithAMajorityAndATour(t *testing.T) {
 			t.Errorf("seed %d ends with %q", seed, after)
 		}
 	}
-	for _, l := range append(stormLanes, stormLane{name: "links"}, stormLane{name: "unsynced-n3"}) {
+	for _, l := range append(stormLanes, stormLane{name: "links"}, stormLane{name: "rotation"}, stormLane{name: "restarts"}, stormLane{name: "unsynced-n3"}) {
 		if !lanes[history.StormLanes+l.name] {
 			t.Errorf("no storm has the lane %s", l.name)
+		}
+	}
+}
+
+func TestOnlyUnmodifiedProgramsInTheSimulationRotate(t *testing.T) {
+	for seed := range int64(50) {
+		plan := Storm(stormTest(seed, ""), choicesOf(t, stormFaults))
+		if slices.ContainsFunc(plan, func(f history.PlannedFault) bool { return f.Trigger.AtMessage() }) {
+			t.Fatalf("seed %d waits for a message:\n%s", seed, Text(plan))
 		}
 	}
 }

@@ -92,6 +92,7 @@ type Job struct {
 	// Functions lists those that the plan's faults wait for.
 	Functions []string
 	RareTraps bool // some of them wait for rare code
+	Storm     bool // they are those of a storm
 
 	// Messages, unless it is zero, is the span of the run's time whose messages are recorded.
 	Messages [2]time.Duration

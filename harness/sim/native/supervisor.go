@@ -166,11 +166,14 @@ func (s *supervisor) createWorld(journal io.Writer) error {
 	return nil
 }
 
-// conditions returns the speeds of the world's disks and links. Faults in rare code can leave nodes
-// in an endless exchange of messages, which would take minutes to simulate on the fastest links.
+// conditions returns the speeds of the world's disks and links. Faults in rare code and storms can
+// leave nodes in an endless exchange of messages, which takes minutes to simulate on fast links.
 func (s *supervisor) conditions() link.Conditions {
 	c := link.RandomConditions(s.Test.Seed, s.Test.Nodes+s.Test.Spares)
-	if s.RareTraps {
+	switch {
+	case s.Storm:
+		c.Latency, c.Spread = max(c.Latency, 3*time.Millisecond), max(c.Spread, 2*time.Millisecond)
+	case s.RareTraps:
 		c.Latency, c.Spread = max(c.Latency, time.Millisecond), max(c.Spread, time.Millisecond)
 	}
 	return c

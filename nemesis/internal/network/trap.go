@@ -70,7 +70,7 @@ type MessageFilter struct {
 	Outgoing bool
 	Peers    []netip.Addr // at its other end
 	Content  []byte
-	Nth      int // 0 means the first
+	Nth      int  // 0 means the first
 	Unsynced bool // the node must have written data that it has not synced
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"rift/cmd/internal/dev/soakuntil"
+	"rift/harness/history"
 	"rift/internal/search/ledger"
 	"rift/reports"
 )
@@ -26,6 +27,9 @@ func (b bench) soak(ctx context.Context, s search) (soaked, error) {
 		err := soakuntil.Soak{Rift: b.program, Dir: w.dir, Args: args}.Run(ctx, w.enough)
 		if errors.Is(err, soakuntil.ErrGaveUp) && w.Valid > 0 {
 			err = nil // the system can run, so this is a miss
+		}
+		if f := w.Failure; f != nil && f.Stalled {
+			f.Infected = w.lastInfected()
 		}
 		return w.soaked, w.CPU, errors.Join(err, w.clean())
 	})
@@ -69,13 +73,21 @@ func (w *watcher) enough(runs []reports.SoakRun, cpu time.Duration) bool {
 		}
 	}
 	if !w.Patient && cpu-w.ended > stallTime && len(runs) > 0 && !runs[len(runs)-1].Ended() {
-		run := runs[len(runs)-1]
-		w.Failure = &failure{Command: run.Command, Stalled: true, Infected: logged(filepath.Join(w.dir, run.Dir), infectedLine)}
-		if len(w.Failure.Infected) == 0 { // its logs may not have been written yet
-			w.Failure.Infected = w.On
-		}
+		w.Failure = &failure{Command: runs[len(runs)-1].Command, Stalled: true}
 	}
 	return w.Failure != nil
+}
+
+// lastInfected returns the mutants that were infected in the run that the soak's end has
+// interrupted. If that has left no logs, any may have been.
+func (w *watcher) lastInfected() []string {
+	runs, _ := filepath.Glob(filepath.Join(w.dir, "*", history.NodesDir)) // their names begin with the time
+	if len(runs) > 0 {
+		if ids := logged(filepath.Dir(runs[len(runs)-1]), infectedLine); len(ids) > 0 {
+			return ids
+		}
+	}
+	return w.On
 }
 
 // breaksPromise reports whether a run is invalid, other than after faults for which the system file

@@ -40,12 +40,21 @@ func TestAPowerFailureWaitsForAMessageAheadOfASync(t *testing.T) {
 	}
 }
 
-func TestAFaultWaitsForTheEndOfASilence(t *testing.T) {
+func TestARotationMovesToAnotherNode(t *testing.T) {
 	need.Full(t)
 	_, simulate := plantedStore(t, "raft")
-	run, _ := simulate("--plan", writePlan(t, "at 1s on send silence 300ms kill one for 10ms\nat 3s partition isolate-leader for 2s"), "--time", "7s", "--seed", "1")
-	if kill, cut := injection(run, 1), injection(run, 2); !kill.Proven || kill.Time < cut.Time || slices.Contains(cut.Nodes, kill.Nodes[0]) && len(cut.Nodes) == 1 {
-		t.Errorf("the kill did not hit the first candidate: at %s, %s", kill.Time, kill.Summary)
+	const rounds = 8
+	plan := "at 1s on send partition isolate-one for 5s until next\n" +
+		strings.Repeat("then on send nth 2 by others within 4s partition isolate-one for 5s until next\n", rounds-1)
+	run, report := simulate("--plan", writePlan(t, plan), "--time", "20s", "--seed", "1")
+	if report.Verdict != checker.Valid {
+		t.Fatal(report.Reason)
+	}
+	for id := 2; id <= rounds; id++ {
+		away, next := injection(run, id-1).Event.Node, injection(run, id)
+		if !next.Proven || next.Event.Node == away || next.Event.Peer == away {
+			t.Errorf("while %s was away: %s", away, next.Summary)
+		}
 	}
 }
 

@@ -58,7 +58,8 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 		Env:     slices.Concat(s.Origin.Env, harnessEnv),
 		Binds:   append(placed.Binds, native.Bind{From: filepath.Dir(self), To: guestBin}),
 		Earlier: s.Origin.FilesAt(placed.Paths), Features: s.Origin.Features,
-		Images: make(map[string]native.Image), Functions: nemesis.Functions(g.Plan.Faults), RareTraps: nemesis.WaitsForRareCode(g.Plan.Faults),
+		Images: make(map[string]native.Image), Functions: nemesis.Functions(g.Plan.Faults),
+		RareTraps: nemesis.WaitsForRareCode(g.Plan.Faults), Storm: nemesis.HasStorm(g.Plan.Faults),
 	}
 	if built, err := filepath.Abs("bin"); err == nil && g.File == nil && isDir(built) { // built-in systems look there too
 		j.Binds = append(j.Binds, native.Bind{From: built, To: filepath.Join(guestWork, "bin")})
