@@ -27,7 +27,8 @@ type hunt struct {
 
 	found    map[string]find
 	infected map[string]bool
-	aside    []string  // the mutants that have been taken out of their groups, in order
+	deferred []string  // the mutants that have been taken out of their groups, in order
+	slow     []string  // likewise, those that make a run stall
 	alarms   []failure // invalid runs in which no mutant was infected
 }
 
@@ -37,7 +38,7 @@ type group struct {
 	puzzles, alarms int // failures that did not recur, and false alarms
 }
 
-// run soaks a group until each of its mutants is found or set aside, or has been through a soak
+// run soaks a group until each of its mutants is found or deferred, or has been through a soak
 // without a failure. After a failure the soak begins again, so no mutant pays for another's.
 func (h *hunt) run(ctx context.Context, ids []string, seed int) error {
 	for g := (group{search: search{On: ids, Seed: seed}}); len(g.On) > 0 && g.alarms < falseAlarms && h.limit > 0; {
@@ -61,16 +62,25 @@ func (h *hunt) run(ctx context.Context, ids []string, seed int) error {
 	return nil
 }
 
-// finish soaks the mutants that have been set aside. Each such group is smaller than the last.
+// finish soaks the deferred mutants in ever smaller groups, and then each slow one alone.
 func (h *hunt) finish(ctx context.Context, seed int) error {
-	for done := 0; done < len(h.aside); {
-		ids := slices.Clone(h.aside[done:min(done+mostOn, len(h.aside))])
+	for done := 0; done < len(h.deferred); {
+		ids := slices.Clone(h.deferred[done:min(done+mostOn, len(h.deferred))])
 		if err := h.run(ctx, ids, seed); err != nil {
 			return err
 		}
 		done += len(ids)
 	}
+	for _, id := range h.slow {
+		if err := h.run(ctx, []string{id}, seed); err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+func (h *hunt) hasDeferred(id string) bool {
+	return slices.Contains(h.deferred, id) || slices.Contains(h.slow, id)
 }
 
 func (h *hunt) charge(cpu time.Duration) {
@@ -106,14 +116,17 @@ func (h *hunt) resolve(ctx context.Context, g *group, result soaked) error {
 	case b.proof != "":
 		h.logf("one of %d infected mutants fails alone", len(suspects))
 		h.found[culprit], h.infected[culprit] = find{result.CPU, b.proof, f.Reason}, true
+	case f.Stalled && b.recurs(ctx, leaving, 0):
+		h.logf("one of %d suspects is deferred, since it stalls", len(suspects))
+		h.slow = append(h.slow, culprit)
 	case recurred:
-		h.logf("one of %d suspects is set aside, since it stalls or fails only with others", len(suspects))
-		h.aside = append(h.aside, culprit)
+		h.logf("one of %d suspects is deferred, since it fails only with others", len(suspects))
+		h.deferred = append(h.deferred, culprit)
 	default: // more suspects leave each time, in case the ranking is wrong
 		leaving = suspects[:min(1<<g.puzzles, (len(suspects)+1)/2)]
-		h.logf("%d of %d suspects are set aside, since the failure does not recur", len(leaving), len(suspects))
-		h.aside, g.puzzles = append(h.aside, leaving...), g.puzzles+1
+		h.logf("%d of %d suspects are deferred, since the failure does not recur", len(leaving), len(suspects))
+		h.deferred, g.puzzles = append(h.deferred, leaving...), g.puzzles+1
 	}
 	g.On = without(g.On, leaving...)
-	return nil
+	return b.err
 }

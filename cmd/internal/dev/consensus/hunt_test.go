@@ -138,7 +138,7 @@ func TestTheLongerSoakSharesItsLimit(t *testing.T) {
 func TestMutantsThatFailOnlyTogetherAreSeparated(t *testing.T) {
 	f := &fake{defects: []defect{{needs: []string{"e", "n"}, after: time.Second}}}
 	h := &hunt{tester: f}
-	if found := huntLetters(t, h); len(found) != 0 || !slices.Equal(h.aside, []string{"n"}) || f.soaks != 3 {
-		t.Errorf("found %v and set aside %v in %d soaks, want nothing and n in three", found, h.aside, f.soaks)
+	if found := huntLetters(t, h); len(found) != 0 || !slices.Equal(h.deferred, []string{"n"}) || f.soaks != 3 {
+		t.Errorf("found %v and deferred %v in %d soaks, want nothing and n in three", found, h.deferred, f.soaks)
 	}
 }

@@ -55,7 +55,7 @@ func (m *measurement) run(ctx context.Context, mutants []mutant) error {
 		}
 		m.logf("batch %d: %d mutants so far have been shown to fail", i+1, len(m.shown()))
 	}
-	m.logf("soaking the mutants that were set aside")
+	m.logf("soaking the mutants that were deferred")
 	if err := each(m.benches(m.builds...), func(b bench) error { return m.hunts[b].finish(ctx, *seed) }); err != nil {
 		return err
 	}
@@ -96,13 +96,13 @@ func (m *measurement) screen(ctx context.Context, batch []mutant) ([]mutant, err
 	return kept, err
 }
 
-// soakSurvivors looks for more mutants that can fail. It leaves out those that have been set aside,
+// soakSurvivors looks for more mutants that can fail. It leaves out those that have been deferred,
 // since they would spend its time on disturbing another group.
 func (m *measurement) soakSurvivors(ctx context.Context) error {
 	shown := m.shown()
 	survivors := slices.DeleteFunc(slices.Clone(m.kept), func(x mutant) bool {
 		_, fails := shown[x]
-		return fails || slices.ContainsFunc(m.builds, func(b *build) bool { return slices.Contains(m.hunts[bench{b, x.server}].aside, x.ID) })
+		return fails || slices.ContainsFunc(m.builds, func(b *build) bool { return m.hunts[bench{b, x.server}].hasDeferred(x.ID) })
 	})
 	m.logf("soaking %d survivors together", len(survivors))
 	return each(m.benches(m.builds...), func(b bench) error {

@@ -29,7 +29,9 @@ func (b bench) soak(ctx context.Context, s search) (soaked, error) {
 			err = nil // the system can run, so this is a miss
 		}
 		if f := w.Failure; f != nil && f.Stalled {
-			f.Infected = w.lastInfected()
+			if ids := w.lastInfected(); len(ids) > 0 { // else it has left no logs
+				f.Infected = ids
+			}
 		}
 		return w.soaked, w.CPU, errors.Join(err, w.clean())
 	})
@@ -73,21 +75,19 @@ func (w *watcher) enough(runs []reports.SoakRun, cpu time.Duration) bool {
 		}
 	}
 	if !w.Patient && cpu-w.ended > stallTime && len(runs) > 0 && !runs[len(runs)-1].Ended() {
-		w.Failure = &failure{Command: runs[len(runs)-1].Command, Stalled: true}
+		w.Failure = &failure{Command: runs[len(runs)-1].Command, Stalled: true, Infected: w.On}
 	}
 	return w.Failure != nil
 }
 
 // lastInfected returns the mutants that were infected in the run that the soak's end has
-// interrupted. If that has left no logs, any may have been.
+// interrupted.
 func (w *watcher) lastInfected() []string {
 	runs, _ := filepath.Glob(filepath.Join(w.dir, "*", history.NodesDir)) // their names begin with the time
-	if len(runs) > 0 {
-		if ids := logged(filepath.Dir(runs[len(runs)-1]), infectedLine); len(ids) > 0 {
-			return ids
-		}
+	if len(runs) == 0 {
+		return nil
 	}
-	return w.On
+	return logged(filepath.Dir(runs[len(runs)-1]), infectedLine)
 }
 
 // breaksPromise reports whether a run is invalid, other than after faults for which the system file
