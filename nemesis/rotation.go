@@ -19,9 +19,9 @@ const (
 	// rotationChance is the share of the storms that have a rotation, where that is possible.
 	rotationChance = 0.65
 	// roundsPerFailover is about how many faults of a rotation fit into the time of a failover.
-	roundsPerFailover = 0.9
+	roundsPerFailover = 0.8
 	// roundWait is the longest wait for the messages of a round, in failovers.
-	roundWait = 6.0
+	roundWait = 8.0
 )
 
 // A rotor is a way to take a node away.
@@ -80,8 +80,8 @@ func (s storm) rotate(r rotor, from, to history.Duration) []history.PlannedFault
 // messages returns the length of a round. The first few messages are the steps of an election, or
 // of a node's return. A longer round lets the majority commit something that can be lost.
 func (s storm) messages() int {
-	const few, many = 6, 30
-	if s.Float64() < 0.7 {
+	const few, many = 6, 90
+	if s.Float64() < 0.65 {
 		return 1 + s.IntN(few)
 	}
 	return int(few * math.Pow(many/few, s.Float64()))

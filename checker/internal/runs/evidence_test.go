@@ -258,11 +258,16 @@ func TestFaultsThatTogetherLeaveNobodyToServe(t *testing.T) {
 	second := time.Second
 	for name, c := range map[string]struct {
 		nodes   int
+		lane    string
 		verdict verdict.Verdict
-	}{"no majority is left": {3, verdict.Valid}, "a majority is left": {5, verdict.Unknown}} {
+	}{
+		"no majority is left": {3, "", verdict.Valid},
+		"a majority is left":  {5, "", verdict.Unknown},
+		"a storm":             {5, history.StormLanes + "pauses", verdict.Valid},
+	} {
 		e := Evidence{Nodes: c.nodes, Phases: []history.Phase{{Name: history.FinalPhase, End: 20 * second}}}
 		for id, node := range []string{"n1", "n2"} {
-			e.Plan.Faults = append(e.Plan.Faults, history.PlannedFault{ID: id, Kind: "pause"})
+			e.Plan.Faults = append(e.Plan.Faults, history.PlannedFault{ID: id, Kind: "pause", Lane: c.lane})
 			e.Evidence = append(e.Evidence,
 				history.Evidence{Fault: id, Step: history.StepInject, Time: second, Proven: true, Nodes: []string{node}},
 				history.Evidence{Fault: id, Step: history.StepHeal, Time: 10 * second, Proven: true, Nodes: []string{node}})

@@ -38,8 +38,9 @@ func (e Evidence) underFaults(h history.History, kinds []faultKind, minimum int)
 		}
 	}
 	n, when = events(h, history.OK, all), "while faults were active"
+	storm := slices.ContainsFunc(e.Plan.Faults, history.PlannedFault.InStorm) // its majority keeps changing
 	switch {
-	case n >= minimum || len(all) == 0 || e.majorityHealthy(lasted) >= DefaultLongUnderKind:
+	case n >= minimum || len(all) == 0 || !storm && e.majorityHealthy(lasted) >= DefaultLongUnderKind:
 		return n, when
 	case len(lasted) == 0:
 		return events(h, history.OK, []interval{{0, history.Never}}), "in the whole run"

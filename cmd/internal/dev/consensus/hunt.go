@@ -119,6 +119,12 @@ func (h *hunt) resolve(ctx context.Context, g *group, result soaked) error {
 	case f.Stalled && b.recurs(ctx, leaving, 0):
 		h.logf("one of %d suspects is deferred, since it stalls", len(suspects))
 		h.slow = append(h.slow, culprit)
+	case f.Stalled: // each further stall would cost a minute, so separate the mutants that it needs
+		if at := slices.Index(suspects, culprit); at > 0 {
+			leaving = suspects[:(at+1)/2]
+		}
+		h.logf("%d of %d suspects are deferred, since they stall only together", len(leaving), len(suspects))
+		h.deferred = append(h.deferred, leaving...)
 	case recurred:
 		h.logf("one of %d suspects is deferred, since it fails only with others", len(suspects))
 		h.deferred = append(h.deferred, culprit)

@@ -50,7 +50,7 @@ func (c choice) storm() []string {
 // failovers, since even idle time costs, and every storm gets about as many operations.
 func (s Series) forStorm(o runspec.Options) (runspec.Options, weights[load]) {
 	const failovers, fewestFailovers, usualLength, operations = 30, 12, 30 * time.Second, 330
-	measured := cmp.Or(time.Duration(s.Learned.Quickest), s.Failover, nemesis.ChainPace)
+	measured := cmp.Or(max(time.Duration(s.Learned.Quickest), s.Failover/3), nemesis.ChainPace) // the quickest may be luck
 	pace := paceOf(o, time.Duration(float64(measured)*(0.4+0.6*history.Rand(o.Seed, "soak/pace").Float64())))
 	length := min(failovers*pace, max(usualLength, fewestFailovers*pace))
 	if s.Cluster != history.Simulated {
