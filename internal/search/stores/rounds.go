@@ -41,6 +41,9 @@ var others = []deployment{
 	{"node", history.Native, map[string]string{"audit": "yes"}, []string{"scenarios"}},
 }
 
+// stormy has the storms of a brief round. Only the native engine can rotate their majority.
+var stormy = deployment{"node", history.Native, map[string]string{"trace": "yes"}, []string{"register", "list-append", "durability"}}
+
 // String returns the deployment's name, such as "node (storage=lsm)".
 func (d deployment) String() string {
 	if len(d.set) == 0 {
@@ -83,7 +86,7 @@ func NewRounds(o runspec.Options, noNative error) (r *Rounds, err error) {
 	}
 	var extra []slot
 	var missing []string
-	for _, d := range others {
+	for _, d := range append(others, stormy) {
 		if d.engine == history.Native && noNative != nil {
 			missing = append(missing, d.String())
 			continue
@@ -168,6 +171,8 @@ func (r *Rounds) Run(n int) (Run, error) {
 			return s.Run(turn, seed)
 		case at.series == r.plain:
 			return s.Brief(turn, seed)
+		case at.String() == stormy.String():
+			return s.Storm(at.workloads[at.index], turn, seed)
 		}
 		return s.Broad(at.workloads[at.index], turn, seed)
 	})

@@ -25,7 +25,7 @@ var (
 	salt      = flag.String("sample", "1", "any `string`; each gives the mutants another order")
 	only      = flag.String("only", "", "measure only the mutants with these `IDs`, separated by commas")
 	count     = flag.Int("count", 25, "take mutants until this many have been shown to fail")
-	batchSize = flag.Int("batch", 120, "how many mutants to take at a time; those of one server share a soak")
+	batchSize = flag.Int("batch", 40, "how many mutants to take at a time; those of one server share a soak")
 	limit     = flag.Duration("cpu", time.Minute, "the CPU time in which a soak must catch a mutant")
 	longer    = flag.Duration("longer", 2*time.Minute, "the CPU time for which each build soaks each server's survivors together")
 	seed      = flag.Int("seed", 1, "the seed of the first batch's soaks")

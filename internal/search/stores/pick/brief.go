@@ -39,6 +39,13 @@ func (s Series) Broad(workload string, n uint64, seed int64) (o runspec.Options,
 	return s.alone(broad[n%uint64(len(broad))], workload, seed)
 }
 
+// Storm is like [Series.Broad], but the run is a storm.
+func (s Series) Storm(workload string, n uint64, seed int64) (o runspec.Options, name string, err error) {
+	s.Workloads = []string{workload}
+	o, name, err = s.runFrom([]*style{storms}, n, seed)
+	return o.WithoutCostly(s.Options.Set), name, err
+}
+
 // Mild is like [Series.Broad], but no node exits, and the cluster is available for most of the run.
 // It is for a workload that had no verdict under harsher faults. Each attempt is longer.
 func (s Series) Mild(workload string, attempt int, seed int64) (o runspec.Options, name string, err error) {
@@ -117,7 +124,7 @@ var briefRound = weights[*style]{
 	{5, brief(12*time.Second, style{name: "pauses", faults: among(scenarioGroups("failovers"), "pause"), workloads: only("register"), loads: pressing})},
 	{1, brief(12*time.Second, style{name: "partitions", faults: among(scenarioGroups("failovers"), "partition"), workloads: only("register"), loads: pressing})},
 	{3, brief(10*time.Second, style{name: "late messages", faults: among(scenarioGroups("elections"), "hold-traffic"), workloads: staleDetectors})},
-	{6, brief(10*time.Second, style{name: storms.name, faults: choice.storm, workloads: staleDetectors})},
+	{6, brief(10*time.Second, style{name: "elections", faults: scenarioGroups("elections"), workloads: staleDetectors})},
 
 	// Guarantees that depend on time.
 	{3, brief(10*time.Second, style{name: "clocks", faults: scenarioGroups("clocks"), workloads: staleDetectors})},
