@@ -38,9 +38,9 @@ func Open(description []byte) (Methods, error) {
 	return all, err
 }
 
-// Link returns the methods in some files, which must include their imports.
+// Link returns the methods in some files. They need not define every type that they use.
 func Link(set []*descriptorpb.FileDescriptorProto) (all Methods, _ error) {
-	files, err := protodesc.NewFiles(&descriptorpb.FileDescriptorSet{File: set})
+	files, err := protodesc.FileOptions{AllowUnresolvable: true}.NewFiles(&descriptorpb.FileDescriptorSet{File: set})
 	if err != nil {
 		return nil, err
 	}
@@ -75,11 +75,6 @@ func ShortName(m protoreflect.MethodDescriptor) string {
 	return fmt.Sprintf("%s/%s", m.Parent().Name(), m.Name())
 }
 
-// IsUnary reports whether a method has one request and one response.
-func IsUnary(m protoreflect.MethodDescriptor) bool {
-	return !m.IsStreamingClient() && !m.IsStreamingServer()
-}
-
 // Names reports whether a name such as Shelf/Load, with or without a package, can mean a method of
 // the service with some full name.
 func Names(name, service string) bool {
@@ -87,7 +82,7 @@ func Names(name, service string) bool {
 	return strings.HasSuffix("."+service, "."+given)
 }
 
-// Find returns the unary method with such a name.
+// Find returns the unary method with such a name, if all the types in its messages are known.
 func (all Methods) Find(name string) (protoreflect.MethodDescriptor, error) {
 	found := lists.Filter(all, func(m protoreflect.MethodDescriptor) bool {
 		return Names(name, string(m.Parent().FullName())) && strings.HasSuffix(name, "/"+string(m.Name()))
@@ -99,8 +94,11 @@ func (all Methods) Find(name string) (protoreflect.MethodDescriptor, error) {
 		return nil, fmt.Errorf("unknown method %q%s", name, yamlconf.Hint(name, lists.Map(all, ShortName)))
 	case len(found) > 1:
 		return nil, fmt.Errorf("ambiguous method %q: must be one of %s", name, lists.Join(found, ", ", Path))
-	case !IsUnary(found[0]):
+	case found[0].IsStreamingClient() || found[0].IsStreamingServer():
 		return nil, fmt.Errorf("method %s has a stream: use a unary method, or write a client program", name)
+	}
+	if err := checkTypes(found[0]); err != nil {
+		return nil, err
 	}
 	return found[0], nil
 }

@@ -57,9 +57,85 @@ func TestImports(t *testing.T) {
 	if there, err := compile(t, moved, "a.proto", "elsewhere/item.proto"); err != nil || !bytes.Equal(here, there) {
 		t.Errorf("the description depends on where the files are (error %v)", err)
 	}
-	for text, want := range map[string]string{service: "cannot find the import common/item.proto", "message {": "a.proto:1:9", `import "a.proto";`: "cycle"} {
+	for text, want := range map[string]string{
+		"message {": "a.proto:1:9", `import "a.proto";`: "cycle", "message A { optional B b = 1; }": "a.proto:1:22: field A.b: unknown type B",
+		`import "gone.proto"; message A {} message A {}`: "already defined",
+	} {
 		if _, err := compile(t, map[string]string{"a.proto": text}, "a.proto"); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got error %v, want %q", err, want)
+		}
+	}
+}
+
+// typeOf returns the type of the first field in the request of S/Call, or why it is unknown.
+func typeOf(t *testing.T, files map[string]string) string {
+	description, err := compile(t, files, "a.proto")
+	if err != nil {
+		return err.Error()
+	}
+	all, _ := Open(description)
+	method, err := all.Find("S/Call")
+	if err != nil {
+		return err.Error()
+	}
+	field := method.Input().Fields().Get(0)
+	if field.Enum() != nil {
+		return "enum " + string(field.Enum().FullName())
+	}
+	return "message " + string(field.Message().FullName())
+}
+
+const (
+	proto3 = `syntax = "proto3"; `
+	call   = ` service S { rpc Call(In) returns (In); }`
+)
+
+func TestNamesAreResolvedAsByProtoc(t *testing.T) {
+	for text, want := range map[string]string{
+		proto3 + `package p; enum Err { OK = 0; } message In { Err Err = 1; }`:                                 "enum p.Err",
+		proto3 + `package p; message Item {} message In { Item a = 1; int32 Item = 2; }`:                       "message p.Item",
+		proto3 + `package p; message Item {} message In { oneof Item { Item a = 1; } }`:                        "message p.Item",
+		proto3 + `package p; message Item {} message In { enum Kind { Item = 0; } Item a = 1; }`:               "message p.Item",
+		proto3 + `package p; message Item {} message In { p.Item p = 1; }`:                                     "message p.Item",
+		proto3 + `package p; message Item {} message In { message Item {} Item a = 1; }`:                       "message p.In.Item",
+		proto3 + `package p; message Item {} message In { message p {} p.Item a = 1; }`:                        "resolved to p.In.p.Item",
+		proto3 + `package p.q; import "private.proto"; import "outer.proto"; message In { Item a = 1; }`:       "message p.Item",
+		proto3 + `package p.q; import "public.proto"; import "outer.proto"; message In { Item a = 1; }`:        "message p.q.Item",
+		proto3 + `import "google/rpc/status.proto"; message In { google.rpc.Status status = 1; }`:              "message google.rpc.Status",
+		`package p; message In { optional group Item = 1 {} extensions 9; extend In { optional In in = 9; } }`: "message p.In.Item",
+		`edition = "2024"; import option "gone.proto"; option features.enforce_naming_style = STYLE_LEGACY;
+			export message In { local enum E { A = 0; } E e = 1; }`: "enum In.E",
+	} {
+		got := typeOf(t, map[string]string{
+			"a.proto": text + call, "outer.proto": "package p; message Item {}", "inner.proto": "package p.q; message Item {}",
+			"private.proto": `import "inner.proto";`, "public.proto": `import public "inner.proto";`,
+		})
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestACallNeedsOnlyTheImportsOfItsMessages(t *testing.T) {
+	const others = ` message Other { Gone Gone = 1; map<string, .x.Gone> all = 2; repeated x.Kind kinds = 3 [packed = true]; }
+		service Others { rpc Call(x.Gone) returns (Other); }`
+	const missing = "; cannot find the import x/gone.proto: add its file"
+	for text, want := range map[string]string{
+		`import "x/gone.proto"; message In { In in = 1 [(x.rule) = true]; }`: "message In",
+		`import "x/gone.proto"; message In { In in = 1; Other other = 2; }`:  "unknown type Gone for Other.Gone" + missing,
+		`import "x/gone.proto"; message In { map<string, x.Gone> all = 1; }`: "unknown type x.Gone for In.AllEntry.value" + missing,
+		`import "x/gone.proto";`:                                              "unknown type In for S.Call" + missing,
+		`import "public.proto"; message In { In in = 1; }`:                    "message In",
+		`import "public.proto"; message In { x.Gone gone = 1; }`:              "unknown type x.Gone for In.gone" + missing,
+		`import "user.proto"; import "x/gone.proto"; message In { U u = 1; }`: "unknown type x.Gone for U.gone" + missing,
+		`import "user.proto"; import "x/gone.proto"; message In { V v = 1; }`: "message V",
+	} {
+		got := typeOf(t, map[string]string{
+			"a.proto": proto3 + text + call + others, "public.proto": `import public "x/gone.proto";`,
+			"user.proto": proto3 + `import "x/gone.proto"; message U { x.Gone gone = 1; } message V {}`,
+		})
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", text, got, want)
 		}
 	}
 }

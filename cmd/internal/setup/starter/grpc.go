@@ -57,8 +57,11 @@ func draftFrom(dir, path string) string {
 	if err != nil {
 		return ""
 	}
-	methods, _ := protofile.Open(description) // it has been compiled
-	methods = lists.Filter(methods, protofile.IsUnary)
+	all, _ := protofile.Open(description) // it has been compiled
+	methods := lists.Filter(all, func(m protoreflect.MethodDescriptor) bool {
+		_, err := all.Find(protofile.Path(m))
+		return err == nil
+	})
 	slices.SortStableFunc(methods, func(a, b protoreflect.MethodDescriptor) int { return len(a.Name()) - len(b.Name()) })
 	lines := "proto: " + scalar(path) + "\n# These calls are guesses. List the errors that mean \"nothing happened\", as in fail: [FAILED_PRECONDITION].\ngrpc:\n"
 	for _, f := range functionVerbs {
