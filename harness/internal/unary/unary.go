@@ -13,12 +13,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net"
 	"net/http"
-	"net/url"
-	"strconv"
+	"time"
 
 	"google.golang.org/genproto/googleapis/rpc/code"
 	"google.golang.org/protobuf/proto"
@@ -95,22 +93,50 @@ func (c *Conn) Call(ctx context.Context, path string, metadata http.Header, in, 
 		return ops.ChangedNothing(err)
 	}
 	binary.BigEndian.PutUint32(body[1:], uint32(len(body)-prefixSize))
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+c.Address+path, bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.origin()+path, bytes.NewReader(body))
 	if err != nil {
 		return ops.ChangedNothing(err)
 	}
 	maps.Copy(request.Header, metadata)
 	request.Header.Set("Content-Type", "application/grpc")
 	request.Header.Set("Te", "trailers")
+	request.Header.Set("Grpc-Accept-Encoding", "identity")
+	deadline, hasDeadline := ctx.Deadline()
+	if hasDeadline {
+		request.Header.Set("Grpc-Timeout", formatTimeout(time.Until(deadline)))
+	}
 	request.GetBody, request.Host = nil, cmp.Or(metadata.Get("Host"), request.Host)
 	response, err := c.open.RoundTrip(request)
 	if err == nil {
 		err = read(response, out)
 	}
+	if errors.As(err, new(*Status)) && hasDeadline && !time.Now().Before(deadline) {
+		err = context.DeadlineExceeded // the server may have only stopped waiting, whatever its code
+	}
 	if err != nil && !errors.As(err, new(*Status)) {
 		c.Close()
 	}
 	return err
+}
+
+// origin returns the scheme and the authority of calls. Some servers reject those that do not agree
+// with the connection.
+func (c *Conn) origin() string {
+	if c.TLS == nil {
+		return "http://" + c.Address
+	}
+	host, port, _ := net.SplitHostPort(c.Address) // it has been dialed
+	return "https://" + net.JoinHostPort(cmp.Or(c.TLS.ServerName, host), port)
+}
+
+// formatTimeout returns the value of grpc-timeout, which has at most eight digits. It rounds up, so
+// that the server does not give up before the client.
+func formatTimeout(d time.Duration) string {
+	const limit = 99_999_999
+	if milliseconds := max(0, d.Milliseconds()) + 1; milliseconds <= limit {
+		return fmt.Sprint(milliseconds, "m")
+	}
+	return fmt.Sprint(min(int64(d/time.Second)+1, limit), "S")
 }
 
 // Invoke is like Call, and also records the messages in the operation's [exchange.Log].
@@ -127,25 +153,4 @@ func (c *Conn) Invoke(ctx context.Context, path string, metadata http.Header, in
 		log.Received(err.Error())
 	}
 	return err
-}
-
-func read(response *http.Response, out proto.Message) error {
-	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, attempt.MaxAnswer))
-	trailer := func(name string) string { return cmp.Or(response.Trailer.Get(name), response.Header.Get(name)) }
-	status, noStatus := strconv.ParseInt(trailer("Grpc-Status"), 10, 32)
-	switch {
-	case err != nil:
-		return err
-	case len(body) == attempt.MaxAnswer:
-		return fmt.Errorf("the response is larger than %d MiB", attempt.MaxAnswer>>20)
-	case noStatus != nil:
-		return fmt.Errorf("the response has no gRPC status: HTTP %s", response.Status)
-	case status != 0:
-		message, _ := url.PathUnescape(trailer("Grpc-Message"))
-		return &Status{code.Code(status), cmp.Or(message, trailer("Grpc-Message"))}
-	case len(body) < prefixSize || body[0] != 0 || int(binary.BigEndian.Uint32(body[1:])) != len(body)-prefixSize:
-		return errors.New("the response is not one uncompressed message")
-	}
-	return proto.Unmarshal(body[prefixSize:], out)
 }
