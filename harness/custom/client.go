@@ -33,3 +33,15 @@ func (c client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, err
 	}
 	return value, err
 }
+
+// Warnings describes what the system file seems to overlook in the responses so far.
+func (c client) Warnings() []string {
+	inner := c.Client
+	if own, ok := inner.(ownClient); ok {
+		inner = own.program
+	}
+	if w, ok := inner.(interface{ Warnings() []string }); ok {
+		return w.Warnings()
+	}
+	return nil
+}

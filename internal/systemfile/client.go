@@ -65,6 +65,8 @@ type Request struct {
 	Error []string `json:",omitempty"`
 	// what the path Value holds if a write or a cas took effect; empty: true, or a positive number
 	Success string `json:",omitempty"`
+	// what some paths hold in each response that is no error, such as "true" at .success
+	Requires map[string]string `json:",omitempty"`
 	// where the value is in the response, such as .kvs[0].value; empty: all of the response
 	Value string
 	// how the value is encoded in the response: empty, or "base64"

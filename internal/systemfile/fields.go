@@ -332,7 +332,7 @@ var requestFields = append(methodFields(), []yamlconf.Field[Request]{
 	yamlconf.NewField("ok", yamlconf.List("a list of HTTP statuses", status), func(q *Request, v []int) { q.OK = v },
 		"statuses that mean success; default: 200 to 299"),
 	yamlconf.NewField("fail", responses, func(q *Request, v []responseSet) { q.Fail, q.FailText = union(v) },
-		"errors that mean the operation definitely had no effect"),
+		`errors that mean the operation definitely had no effect; a pattern that names a field, such as '"success":false', also matches a response with a success status`),
 	yamlconf.NewField("missing", responses, func(q *Request, v []responseSet) { q.Missing, q.MissingText = union(v) },
 		"errors that mean the key to read does not exist; default: 404, NOT_FOUND, and messages such as \"key not found\""),
 	yamlconf.NewField("mismatch", responses, func(q *Request, v []responseSet) { q.Mismatch, q.MismatchText = union(v) },
@@ -342,8 +342,13 @@ var requestFields = append(methodFields(), []yamlconf.Field[Request]{
 		"where a response with a success status may report an error; default: any member named error, errors, err or exception"),
 	yamlconf.NewField("value", yamlconf.String, func(q *Request, v string) { q.Value = v },
 		"the path of the value in a JSON response, such as .kvs[0].value; default: the whole response"),
-	yamlconf.NewField("success", yamlconf.String, func(q *Request, v string) { q.Success = v },
-		"what the path in value holds if a write or a cas took effect; default: true, or a number above 0"),
+	yamlconf.NewField("success", successValues, func(q *Request, v map[string]string) {
+		if q.Success = v[""]; q.Success == "" {
+			q.Requires = v
+		}
+	},
+		"what the path in value holds if a write or a cas took effect; default: true, or a number above 0. "+
+			"A mapping such as {.success: true} makes every response an error whose fields hold anything else"),
 	yamlconf.NewField("encoding", yamlconf.OneOf("base64"), func(q *Request, v string) { q.Encoding = v },
 		"how the value is encoded in the response; default: not encoded"),
 	yamlconf.NewField("version", yamlconf.String, func(q *Request, v string) { q.Version = v },
@@ -359,6 +364,16 @@ var requestFields = append(methodFields(), []yamlconf.Field[Request]{
 	yamlconf.NewField("follow", yamlconf.Bool, func(q *Request, v bool) { q.Follow = v },
 		"whether to follow redirects to other nodes"),
 }...)
+
+// successValues maps paths in a response to what they hold. A single value has the empty path.
+var successValues = yamlconf.Either(
+	yamlconf.Type[map[string]string]{
+		What: yamlconf.String.What, Schema: yamlconf.String.Schema,
+		Read: func(r *yamlconf.Reader, field string, n *yamlconf.Node) map[string]string {
+			return map[string]string{"": yamlconf.String.Read(r, field, n)}
+		},
+	},
+	yamlconf.StringMap("a mapping from JSON paths to values", jsonPath, yamlconf.AnyString))
 
 // methodFields returns one field per HTTP method. The field's value is the path.
 func methodFields() (all []yamlconf.Field[Request]) {

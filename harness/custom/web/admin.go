@@ -46,7 +46,7 @@ func (a Admin) Send(ctx context.Context, n harness.Node, q systemfile.Request, v
 
 func (d *Driver) client(n harness.Node, requests map[string]*request) *client {
 	return &client{
-		driver: d, base: d.base(n), requests: requests,
+		driver: d, base: d.base(n), requests: requests, samples: make(map[string][][]byte),
 		grpc: unary.Conn{Address: netip.AddrPortFrom(n.IP, d.port).String(), Dialer: attempt.Dialer(n), TLS: d.tls},
 		http: &http.Client{
 			Transport:     attempt.Transport(attempt.Dialer(n), d.tls),
@@ -57,7 +57,7 @@ func (d *Driver) client(n harness.Node, requests map[string]*request) *client {
 
 // adminError returns an error unless the response to an admin request is a success.
 func (r *request) adminError(a response, values map[string]string) error {
-	inBody, stated := r.errorsIn(a.body, values)
+	inBody, stated := r.errorsIn(a, values)
 	switch {
 	case r.ok(a) && (len(inBody) == 0 || !stated):
 		return nil

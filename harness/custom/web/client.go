@@ -27,6 +27,7 @@ type client struct {
 	requests map[string]*request
 	http     *http.Client
 	grpc     unary.Conn
+	samples  map[string][][]byte // of the responses to each function
 }
 
 // Close closes the connection.
@@ -149,6 +150,7 @@ func (c *client) do(ctx context.Context, r *request, values map[string]string) (
 	if r.IsCall() {
 		a, err := c.call(ctx, r, values)
 		if err == nil {
+			c.sample(r, a)
 			err = r.classify(&a, values)
 		}
 		return a, r.harmless(err)
@@ -164,6 +166,7 @@ func (c *client) do(ctx context.Context, r *request, values map[string]string) (
 		}
 		a := response{status: got.StatusCode, header: got.Header, body: body}
 		if !r.Follow || !isRedirect(a.status) || r.ok(a) {
+			c.sample(r, a)
 			err := r.classify(&a, values)
 			return a, r.harmless(err)
 		}

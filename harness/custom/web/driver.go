@@ -81,8 +81,7 @@ func (d *Driver) requests(t history.Test) (map[string]*request, error) {
 	var wrong []error
 	for _, f := range slices.Sorted(maps.Keys(d.file.Client.HTTP)) {
 		from := d.file.Client.HTTP[f]
-		from.FailText = slices.Concat(from.FailText, d.file.Client.Fail)
-		r, err := newRequest(f, from, options)
+		r, err := newRequest(f, from, options, d.file.Client.Fail...)
 		if err = cmp.Or(err, CheckCall(d.file, from)); err != nil {
 			wrong = append(wrong, fmt.Errorf("%s: %w", r.field(), err))
 		}

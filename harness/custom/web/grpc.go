@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -108,7 +109,7 @@ func findMethod(all protofile.Methods, q systemfile.Request, paths ...string) (p
 	if err != nil {
 		return nil, err
 	}
-	for _, path := range slices.Concat(paths, q.Error, []string{q.Value, q.Version, q.ID, q.Term, q.Revision, q.Hash}) {
+	for _, path := range slices.Concat(paths, q.Error, slices.Sorted(maps.Keys(q.Requires)), []string{q.Value, q.Version, q.ID, q.Term, q.Revision, q.Hash}) {
 		steps, _ := parsePlace(path, nil) // newRequest reports an error
 		in := method.Output()
 		for _, s := range steps {

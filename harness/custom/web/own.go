@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"slices"
 
 	"rift/harness"
 	"rift/harness/internal/directory"
@@ -88,11 +87,10 @@ func (o *Own) request(function, name string, q systemfile.Request, arguments map
 	for variable := range arguments {
 		variables[variable] = mark + variable + mark
 	}
-	q.FailText = slices.Concat(q.FailText, o.client.driver.file.Client.Fail)
 	if q.Missing == nil && (function == ownCheck || q.Method != http.MethodGet) {
 		q.Missing = []int{} // 404 is an error
 	}
-	if r, err = newRequest(function, q, variables); err == nil {
+	if r, err = newRequest(function, q, variables, o.client.driver.file.Client.Fail...); err == nil {
 		o.requests[name] = r
 	}
 	return r, err
@@ -102,17 +100,18 @@ func (o *Own) request(function, name string, q systemfile.Request, arguments map
 // application's data, in which a word such as "failed" means no error.
 func (r *request) classifyOwn(a *response, values map[string]string) error {
 	var inBody []string
-	if r.Error != nil || r.Method != http.MethodGet && r.function == ownOperation {
-		inBody, _ = r.errorsIn(a.body, values)
+	refused := r.refuses(*a, values)
+	if refused || r.Error != nil || r.Method != http.MethodGet && r.function == ownOperation {
+		inBody, _ = r.errorsIn(*a, values)
 	}
 	err := errors.New(a.String())
 	switch {
 	case r.ok(*a) && len(inBody) == 0:
 		return nil
-	case slices.Contains(r.Missing, a.status) || r.missing.Match(string(a.body)):
+	case r.isMissing(*a, nil, values):
 		a.negative = true
 		return nil
-	case r.failed(*a, inBody) && (!r.ok(*a) || r.Error != nil):
+	case r.failed(*a, inBody) && (!r.ok(*a) || r.Error != nil || refused):
 		return ops.ChangedNothing(err)
 	case r.function == ownCheck && a.status >= http.StatusBadRequest && a.status <= http.StatusMethodNotAllowed:
 		return ops.Misconfigured{Err: err, Fix: "correct the request", Doubtful: a.status == http.StatusNotFound}

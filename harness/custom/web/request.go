@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -27,8 +28,10 @@ type request struct {
 	version       place
 	versionHeader string
 	errors        []place
+	requires      []requirement
 
 	fail, missing, mismatch systemfile.Patterns
+	ownFail                 systemfile.Patterns // without those of the whole file
 
 	method atomic.Pointer[protoreflect.MethodDescriptor] // of a call, once it is known
 }
@@ -41,7 +44,9 @@ func (r *request) field() string {
 	return "http." + r.function
 }
 
-func newRequest(function string, from systemfile.Request, options map[string]string) (*request, error) {
+// newRequest parses a request. fileFail has the patterns of definite failures for all requests.
+func newRequest(function string, from systemfile.Request, options map[string]string, fileFail ...string) (*request, error) {
+	from.FailText = slices.Concat(from.FailText, fileFail)
 	if from.IsCall() {
 		from.FailText, from.MissingText, from.MismatchText = withCodes(from.FailText), withCodes(from.MissingText), withCodes(from.MismatchText)
 	}
@@ -77,21 +82,21 @@ func newRequest(function string, from systemfile.Request, options map[string]str
 		}
 		r.errors = append(r.errors, p)
 	}
+	for _, text := range slices.Sorted(maps.Keys(from.Requires)) {
+		p, err := parsePlace(text, options)
+		if err != nil {
+			wrong = append(wrong, fmt.Errorf("success: %w", err))
+		}
+		r.requires = append(r.requires, requirement{p, stored([]byte(from.Requires[text]))})
+	}
 	wrong = append(wrong, CheckPath(from.ID), CheckPath(from.Term), CheckPath(from.Revision), CheckPath(from.Hash))
 	var invalid [3]error
 	r.fail, invalid[0] = systemfile.Compile(from.FailText)
 	r.missing, invalid[1] = systemfile.Compile(from.MissingText)
 	r.mismatch, invalid[2] = systemfile.Compile(from.MismatchText)
 	wrong = append(wrong, invalid[:]...)
-	r.Missing, r.Mismatch = orDefault(r.Missing, http.StatusNotFound), orDefault(r.Mismatch, http.StatusPreconditionFailed)
+	r.ownFail = r.fail[:max(0, len(r.fail)-len(fileFail))] // it is empty after an error
 	return r, errors.Join(wrong...)
-}
-
-func orDefault(given []int, status int) []int {
-	if given == nil {
-		return []int{status}
-	}
-	return given
 }
 
 // uses reports whether a request has a variable.
@@ -127,7 +132,7 @@ func (r *request) read(a response, values map[string]string) (json.RawMessage, e
 	if r.function == "list" || r.function == "drain" {
 		none = json.RawMessage("[]")
 	}
-	if a.negative || r.missing.Match(string(a.body)) {
+	if a.negative || matchesBody(r.missing, a.body) {
 		return none, nil
 	}
 	if r.Value == "" && r.Encoding == "" {

@@ -48,20 +48,17 @@ func (r *request) classify(a *response, values map[string]string) error {
 	if r.function == ownOperation || r.function == ownCheck {
 		return r.classifyOwn(a, values)
 	}
-	inBody, stated := r.errorsIn(a.body, values)
-	if a.refusal != "" {
-		inBody, stated = append(inBody, a.refusal), true
-	}
+	inBody, stated := r.errorsIn(*a, values)
 	if r.ok(*a) && len(inBody) == 0 {
 		return nil
 	}
-	texts := append([]string{a.String(), string(a.body)}, inBody...)
+	texts := append([]string{a.String()}, inBody...)
 	switch {
-	case r.function == "delete" && (slices.Contains(r.Missing, a.status) || r.missing.Match(texts...) || r.IsCall() && keyNotFound.Match(inBody...)):
+	case r.function == "delete" && (r.isMissing(*a, texts, values) || r.IsCall() && keyNotFound.Match(inBody...)):
 		return nil // the key is absent, as requested
-	case r.tells() && (slices.Contains(r.Missing, a.status) || r.missing.Match(texts...)),
+	case r.tells() && r.isMissing(*a, texts, values),
 		r.tells() && r.ok(*a) && r.MissingText == nil && keyNotFound.Match(inBody...),
-		r.compares() && (slices.Contains(r.Mismatch, a.status) || r.mismatch.Match(texts...)):
+		r.compares() && r.isMismatch(*a, texts, values):
 		a.negative = true
 		return nil
 	}
@@ -90,7 +87,7 @@ type UnlistedError struct{ error }
 
 // failed reports whether the system file lists an error response as a definite failure.
 func (r *request) failed(a response, inBody []string) bool {
-	return slices.Contains(r.Fail, a.status) || r.fail.Match(append(inBody, a.String())...)
+	return slices.Contains(r.Fail, a.status) || r.fail.Match(append(inBody, a.String())...) || matchesField(r.fail, a.body)
 }
 
 // errorHint names the fields that classify an error in a response with a success status.
@@ -102,7 +99,7 @@ func (r *request) errorHint() string {
 	case r.compares():
 		return certain + "; if it means that the comparison failed, in `mismatch:` of " + r.field()
 	case r.IsCall() && r.Error != nil:
-		return certain + "; if it is no error, replace `error:` with `value:` and `success:`"
+		return certain + "; if it is no error, replace `error:` with `success:`, as in {.status: APPLIED}"
 	}
 	return certain
 }
@@ -115,13 +112,32 @@ func (r *request) ok(a response) bool {
 	return slices.Contains(r.OK, a.status)
 }
 
-// errorsIn returns the errors that a body reports. If stated is false, they are only strings that
-// match a pattern in fail: a success may contain those, too.
-func (r *request) errorsIn(body []byte, values map[string]string) (found []string, stated bool) {
+// errorsIn returns the errors that a response reports. If stated is false, they are only strings
+// that match a pattern in fail: a success may contain those, too.
+func (r *request) errorsIn(a response, values map[string]string) (found []string, stated bool) {
+	found, stated = r.errorsInBody(a.body, values)
+	if a.refusal != "" {
+		found, stated = append(found, a.refusal), true
+	}
+	if r.refuses(a, values) {
+		found, stated = append(found, messagesIn(parsed(a.body))...), true
+	}
+	return found, stated
+}
+
+// parsed returns the JSON value in a body, or else its text.
+func parsed(body []byte) (v any) {
+	if json.Unmarshal(body, &v) != nil {
+		return string(bytes.TrimSpace(body))
+	}
+	return v
+}
+
+func (r *request) errorsInBody(body []byte, values map[string]string) (found []string, stated bool) {
 	if r.Error != nil {
 		for _, p := range r.errors {
-			var v any
-			if at, err := p.find(body, values); err == nil && json.Unmarshal(at, &v) == nil && !isEmpty(v) {
+			at, err := p.find(body, values)
+			if v := parsed(at); err == nil && !isEmpty(v) && !(v == true && p.isSuccessFlag()) {
 				found = append(found, messagesIn(v)...)
 			}
 		}
@@ -130,11 +146,8 @@ func (r *request) errorsIn(body []byte, values map[string]string) (found []strin
 	if r.function == view { // a status page may list errors of any kind
 		return nil, true
 	}
-	var v any
-	if json.Unmarshal(body, &v) != nil {
-		v = string(bytes.TrimSpace(body))
-	}
-	if found = usualErrors(v, !r.tells() && !r.compares()); len(found) > 0 {
+	v := parsed(body)
+	if found = usualErrors(v, !r.tells() && !r.compares() || r.readsValue(body, values)); len(found) > 0 {
 		return found, true
 	}
 	for _, s := range stringsIn(v) {
@@ -146,12 +159,22 @@ func (r *request) errorsIn(body []byte, values map[string]string) (found []strin
 	return found, plain
 }
 
+// readsValue reports whether the response to a read has a value. A false flag can then not mean
+// that the key is missing.
+func (r *request) readsValue(body []byte, values map[string]string) bool {
+	if r.function != "read" {
+		return false
+	}
+	found, err := r.value.find(body, values)
+	return r.Value == "" || err == nil && !isEmpty(parsed(found))
+}
+
 // errorLine matches plain text that reports an error.
 var errorLine = regexp.MustCompile(`(?i)^-?(?:err|error|exception|fail|failed|failure)\b`)
 
-// usualErrors returns the errors in a JSON value that stand where stores usually put them. For a
-// write, "ok": false is one, too.
-func usualErrors(v any, write bool) (found []string) {
+// usualErrors returns the errors in a JSON value that stand where stores usually put them. If flags
+// is set, "ok": false is one, too.
+func usualErrors(v any, flags bool) (found []string) {
 	switch v := v.(type) {
 	case string:
 		if errorLine.MatchString(v) {
@@ -159,7 +182,7 @@ func usualErrors(v any, write bool) (found []string) {
 		}
 	case []any:
 		for _, element := range v {
-			found = append(found, usualErrors(element, write)...)
+			found = append(found, usualErrors(element, flags)...)
 		}
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(v)) {
@@ -169,18 +192,18 @@ func usualErrors(v any, write bool) (found []string) {
 					found = slices.Concat(found, messagesIn(member), stringsIn(v["message"]))
 				}
 			case "ok", "success":
-				if write && member == false {
+				if flags && member == false {
 					found = append(found, messagesIn(v)...)
 				}
 			case "status", "result":
 				if s, _ := member.(string); errorLine.MatchString(s) {
 					found = append(found, messagesIn(v)...)
 				} else {
-					found = append(found, usualErrors(member, write)...)
+					found = append(found, usualErrors(member, flags)...)
 				}
 			default:
 				if _, scalar := member.(string); !scalar {
-					found = append(found, usualErrors(member, write)...)
+					found = append(found, usualErrors(member, flags)...)
 				}
 			}
 		}
@@ -234,7 +257,7 @@ func stringsIn(v any) (found []string) {
 // error if the response is ambiguous.
 func (r *request) tookEffect(a response, values map[string]string) (bool, error) {
 	if a.negative || r.Value == "" && r.Success == "" {
-		return !a.negative && !(r.compares() && r.mismatch.Match(string(a.body))), nil
+		return !a.negative && !(r.compares() && matchesBody(r.mismatch, a.body)), nil
 	}
 	found, err := r.value.find(stored(a.body), values)
 	if errors.Is(err, errNowhere) { // many encoders leave out false and 0
@@ -250,7 +273,7 @@ func (r *request) tookEffect(a response, values map[string]string) (bool, error)
 	switch {
 	case r.Success != "" && equal(found, stored([]byte(r.Success))), r.Success == "" && (v == true || count > 0):
 		return true, nil
-	case v == nil || v == false || v == 0.0 || r.mismatch.Match(string(a.body)):
+	case v == nil || v == false || v == 0.0 || matchesBody(r.mismatch, a.body):
 		return false, nil
 	}
 	err = fmt.Errorf("the response %s contains %s, which is neither a success nor a mismatch; set `success:` or `mismatch:` in %s",

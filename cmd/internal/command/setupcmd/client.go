@@ -290,6 +290,9 @@ func (a app) checkClient(ctx context.Context, s *clientcheck.Session, o runspec.
 	if err != nil {
 		return err
 	}
+	for _, warning := range subject.Warnings() {
+		fmt.Fprintln(a.Out, "warning:", warning)
+	}
 	fit = lists.Filter(fit, func(w workloads.Workload) bool {
 		err := o.CheckKeys(w.Name)
 		if err != nil {

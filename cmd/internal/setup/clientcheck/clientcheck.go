@@ -14,6 +14,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/base/secret"
 	"rift/internal/history/exchange"
 	"rift/workloads"
@@ -81,6 +82,17 @@ func Run(ctx context.Context, s Subject, each func(Result)) (serves []workloads.
 		}
 	}
 	return serves, nil
+}
+
+// Warnings returns what the clients have noticed during [Run] that no check of a healthy store can
+// show, such as a field for refusals that the system file ignores.
+func (s Subject) Warnings() (all []string) {
+	for _, c := range s.Clients {
+		if w, ok := c.(interface{ Warnings() []string }); ok {
+			all = lists.AddOnce(all, w.Warnings()...)
+		}
+	}
+	return all
 }
 
 // lacking returns the elements of wanted that are not in functions.
