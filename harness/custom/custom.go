@@ -173,7 +173,7 @@ func (s *System) MostNodes() (limit int, why string) {
 		return s.Nodes(), "its system file lists each node separately"
 	}
 	if s.file.MaxNodes > 0 {
-		return s.file.MaxNodes, fmt.Sprintf("its system file sets max-nodes: %d", s.file.MaxNodes)
+		return s.file.NodeLimit(), fmt.Sprintf("its system file sets max-nodes: %d", s.file.MaxNodes)
 	}
 	return math.MaxInt, ""
 }

@@ -26,6 +26,15 @@ func (r Role) isService() bool { return r.Service != "" }
 // ObjectStore returns the name of the role that is the S3 service, or "".
 func (f File) ObjectStore() string { return lists.First(f.Roles, Role.isService).Name }
 
+// NodeLimit returns the largest size of the cluster, or 0 if there is no limit. That size includes
+// the S3 service, which MaxNodes does not count.
+func (f File) NodeLimit() int {
+	if f.MaxNodes == 0 {
+		return 0
+	}
+	return f.MaxNodes + lists.Count(f.Roles, Role.isService)
+}
+
 // ObjectKinds returns the kinds of fault that the file's S3 service has, if there is one.
 func (f File) ObjectKinds() []string {
 	if f.ObjectStore() == "" {

@@ -24,3 +24,10 @@ func TestMistakesWithTheS3Service(t *testing.T) {
 		}
 	}
 }
+
+func TestMaxNodesDoesNotCountTheS3Service(t *testing.T) {
+	const file = "roles:\n  s3: {service: s3}\n  db: {program: ./kv, nodes: 1}\nredis: {}\nmax-nodes: 1\nvary: {nodes: [2]}\n"
+	if f, err := Read(write(t, "kv.yaml", file, "kv", "")); err != nil || f.NodeLimit() != 2 {
+		t.Errorf("got the limit %d, and %v", f.NodeLimit(), err)
+	}
+}

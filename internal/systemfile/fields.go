@@ -50,7 +50,7 @@ var fileFields = []yamlconf.Field[document]{
 	yamlconf.NewField("clients", yamlconf.String, func(d *document, v string) { d.Clients = v },
 		"the role that clients connect to; default: the last one"),
 	yamlconf.NewField("max-nodes", nodeCount, func(d *document, v int) { d.MaxNodes = v },
-		"the limit for --nodes, such as 1 for a server that does not form a cluster; default: 9"),
+		"the limit for --nodes, such as 1 for a server that does not form a cluster; the S3 service does not count; default: 9"),
 	yamlconf.NewField("options", yamlconf.Map("a mapping from names to options", optionName, option), setOptions,
 		"settings for --set; each becomes a variable with its name in uppercase"),
 	yamlconf.NewField("init", command, func(d *document, v Command) { d.Init = v },

@@ -29,7 +29,7 @@ type File struct {
 	Check   string   `json:",omitempty"`
 	// the kinds of node, in start order; a file without roles has one, with an empty name
 	Roles    []Role
-	MaxNodes int    // of all roles together; 0: no limit
+	MaxNodes int    // of all roles together, apart from the S3 service; 0: no limit
 	Clients  string // the role that clients connect to
 	Client   Client
 	// what to install, if the nodes are pods; the only role then has nothing to run

@@ -138,8 +138,8 @@ func (r *reader) vary(f *File) {
 		if !isRange {
 			most, _ = strconv.ParseInt(v, 10, 64)
 		}
-		if f.MaxNodes > 0 && most > int64(f.MaxNodes) {
-			r.Errorf("vary.nodes", "invalid value %q: must be at most %d, as max-nodes says", v, f.MaxNodes)
+		if limit := f.NodeLimit(); limit > 0 && most > int64(limit) {
+			r.Errorf("vary.nodes", "invalid value %q: must be at most %d, as max-nodes says", v, limit)
 		}
 	}
 }
