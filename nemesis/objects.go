@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/objectstore/control"
 	"rift/nemesis/internal/disks"
@@ -65,7 +66,8 @@ func drawObjectSweep(seed int64, length time.Duration, choices []Choice) (plan [
 	}
 	// The backoff of the usual SDKs takes a few seconds for a retry, and longer for all.
 	const longestRound, retryTime, giveUpTime = time.Minute, 3 * time.Second, 15 * time.Second
-	single := append([]control.Mode{control.Lost, control.After}, control.Modes...) // these show a bug only by chance
+	// A lost response and an error after the write show a bug only by chance.
+	single := []control.Mode{control.Lost, control.After, control.Before, control.After, control.Lost, control.Conflict, control.Late}
 	persistent := []control.Mode{control.Before, control.Before, control.After, control.Before, control.Conflict, control.Lost}
 	round := length / (1 + length/longestRound)
 	for start := time.Duration(0); round > 0 && start+round <= length; start += round {
@@ -85,6 +87,16 @@ func drawObjectSweep(seed int64, length time.Duration, choices []Choice) (plan [
 			add(history.PlannedFault{Kind: processes.Kill.Name, Target: One}, kill, down)
 		}
 		add(history.PlannedFault{Kind: processes.Kill.Name, Target: All}, percent(94), down)
+	}
+	// Few requests can have these failures, so one is waiting most of the time. Many stores list
+	// their objects only when they start.
+	restarts := lists.Filter(plan, func(f history.PlannedFault) bool { return f.Kind == processes.Kill.Name })
+	for _, kill := range restarts {
+		fail(control.Failure{Mode: control.Short}, time.Duration(kill.At+kill.For/2), 0)
+	}
+	for at := length / 50; at < length*9/10; at += 2 * objects.Wait {
+		fail(control.Failure{Mode: control.Embedded}, at, 0)
+		fail(control.Failure{Mode: control.Short}, at, 0)
 	}
 	return plan, others
 }

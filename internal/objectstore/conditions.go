@@ -4,8 +4,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-
-	"github.com/johannesboyne/gofakes3"
 )
 
 const (
@@ -13,34 +11,35 @@ const (
 	ifModified, ifUnmodified = "If-Modified-Since", "If-Unmodified-Since"
 )
 
-var conditionHeaders = []string{ifMatch, ifNoneMatch, ifModified, ifUnmodified}
-
-// checkConditions returns the response to a request whose conditions do not hold, and true. A
-// multipart upload has conditions only when it is completed.
-func (s *store) checkConditions(r *request) (response, bool) {
-	completes := r.Method == http.MethodPost && s.uploads[gofakes3.UploadID(r.query.Get("uploadId"))] != nil
-	if r.key == "" || s.buckets[r.bucket] == nil || r.query.Has("uploads") || r.query.Has("uploadId") && !completes {
-		return response{}, false
-	}
-	match, noneMatch := r.Header.Get(ifMatch), r.Header.Get(ifNoneMatch)
+// checkWrite returns an error if the conditions of a write or a deletion do not hold.
+func (s *store) checkWrite(r *request) error {
 	o, err := s.find(r.bucket, r.key)
-	if err != nil {
-		return refusal(http.StatusNotFound, gofakes3.ErrNoSuchKey, "The key does not exist."), match != ""
+	if err != nil && r.Header.Get(ifMatch) == "" {
+		return nil
+	} else if err != nil {
+		return err
 	}
-	// A condition on the ETag takes the place of one on the time.
-	modifiedSince := func(header string, otherwise bool) bool {
-		since, err := http.ParseTime(r.Header.Get(header))
-		if err != nil || r.writes() {
+	if changed, unchanged := o.compare(r.Header, ""); changed || unchanged {
+		return errPrecondition
+	}
+	return nil
+}
+
+// compare evaluates the conditions in the headers with some prefix. It reports whether the object
+// has changed although it must not have, and whether it is unchanged although it must have changed.
+// A condition on the ETag takes the place of one on the time.
+func (o *object) compare(h http.Header, prefix string) (changed, unchanged bool) {
+	modifiedSince := func(name string, otherwise bool) bool {
+		since, err := http.ParseTime(h.Get(prefix + name))
+		if err != nil {
 			return otherwise
 		}
 		return o.modified.After(since)
 	}
-	changed := match != "" && !o.matches(match) || match == "" && modifiedSince(ifUnmodified, false)
-	unchanged := o.matches(noneMatch) || noneMatch == "" && !modifiedSince(ifModified, true)
-	if changed || unchanged && r.writes() {
-		return refusal(http.StatusPreconditionFailed, gofakes3.ErrPreconditionFailed, "A condition of the request does not hold."), true
-	}
-	return response{status: http.StatusNotModified, header: http.Header{"Etag": {o.etag}}}, unchanged
+	match, noneMatch := h.Get(prefix+ifMatch), h.Get(prefix+ifNoneMatch)
+	changed = match != "" && !o.matches(match) || match == "" && modifiedSince(ifUnmodified, false)
+	unchanged = o.matches(noneMatch) || noneMatch == "" && !modifiedSince(ifModified, true)
+	return changed, unchanged
 }
 
 // matches reports whether a list of ETags, with or without quotes, includes the object's.

@@ -104,7 +104,7 @@ func (s *Server) report(context.Context, control.Rule) control.Report {
 	for name, k := range s.kinds {
 		report.Tried[name] = make(map[string][]int)
 		for _, f := range slices.Concat(control.Required, control.BeforeCrashes) {
-			if f.Applies(k.writes, k.conditional) {
+			if f.Applies(k.traits) {
 				report.Tried[name][f.String()] = k.tested[f.String()]
 			}
 		}

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/johannesboyne/gofakes3"
-
 	"rift/internal/base/lists"
 	"rift/internal/objectstore/control"
 )
@@ -31,13 +29,13 @@ type rule struct {
 
 // A kind is all requests with one name.
 type kind struct {
-	writes, conditional bool
-	last                time.Time
-	callers             map[netip.Addr]time.Time // when each last sent one
-	failures            map[string]int           // by their descriptions
-	tested              map[string][]int         // the IDs of those that have run their course
-	stalledUntil        time.Time
-	missed              int // how often a rule has waited in vain since the last one
+	traits       control.Traits // that any of them has had
+	last         time.Time
+	callers      map[netip.Addr]time.Time // when each last sent one
+	failures     map[string]int           // by their descriptions
+	tested       map[string][]int         // the IDs of those that have run their course
+	stalledUntil time.Time
+	missed       int // how often a rule has waited in vain since the last one
 }
 
 // maxKinds limits the names that are told apart. Others count as their method.
@@ -90,9 +88,6 @@ const suspense = 500 * time.Millisecond
 
 // dispatch returns the response to a request, or the rule that has caught it.
 func (s *Server) dispatch(r *request) (response, *rule) {
-	if feature := r.unsupported(s.store.size); feature != "" {
-		return s.refuseUnsupported(r, feature), nil
-	}
 	if f := lists.First(s.rules, func(f *rule) bool { return f.outcome.Failed > 0 && f.outcome.Retry == 0 && r.repeats(f.first) }); f != nil {
 		if f.outcome.Failed < f.Times {
 			return s.fail(f, r), nil
@@ -104,9 +99,10 @@ func (s *Server) dispatch(r *request) (response, *rule) {
 	if len(s.rules) == 0 || s.ignored != "" && strings.Contains(r.URL.Path, s.ignored) {
 		return s.apply(r), nil
 	}
-	s.note(r)
+	traits := s.store.traits(r)
+	s.note(r, traits)
 	for _, f := range s.rules {
-		if !s.accepts(f, r) {
+		if !f.Applies(traits) || !s.accepts(f, r) {
 			continue
 		}
 		if f.Nth--; f.Nth <= 0 {
@@ -120,28 +116,28 @@ func (s *Server) dispatch(r *request) (response, *rule) {
 }
 
 // note records the kind of a request.
-func (s *Server) note(r *request) {
+func (s *Server) note(r *request, traits control.Traits) {
 	if s.kinds[r.name] == nil && len(s.kinds) >= maxKinds {
 		r.name = r.Method + " /"
 	}
 	if s.kinds[r.name] == nil {
-		s.kinds[r.name] = &kind{writes: r.writes(), callers: make(map[netip.Addr]time.Time), failures: make(map[string]int), tested: make(map[string][]int)}
+		s.kinds[r.name] = &kind{callers: make(map[netip.Addr]time.Time), failures: make(map[string]int), tested: make(map[string][]int)}
 	}
 	k := s.kinds[r.name]
-	k.conditional, k.last = k.conditional || r.isConditional(), time.Now()
+	k.traits, k.last = k.traits.Union(traits), time.Now()
 	k.callers[r.caller], k.missed = k.last, 0
 }
 
 // accepts reports whether a rule may catch a request. A write whose condition fails would show
 // nothing.
 func (s *Server) accepts(f *rule, r *request) bool {
-	if f.first != nil || !slices.Contains(f.Callers, r.caller) || !f.Applies(r.writes(), r.isConditional()) || !strings.HasPrefix(r.name, f.Prefix) {
+	if f.first != nil || !slices.Contains(f.Callers, r.caller) || !strings.HasPrefix(r.name, f.Prefix) {
 		return false
 	}
-	if _, refused := s.store.checkConditions(r); refused && r.writes() {
+	if r.writes() && s.store.checkWrite(r) != nil {
 		return false
 	}
-	if f.Prefix == "" && f.Times == 1 && (s.isRecovering(r.caller) || s.isLastUndisturbed(r)) {
+	if f.Prefix == "" && f.Times == 1 && f.Mode != control.Short && (s.isRecovering(r.caller) || s.isLastUndisturbed(r)) {
 		f.since = time.Now()
 		return false
 	}
@@ -150,7 +146,7 @@ func (s *Server) accepts(f *rule, r *request) bool {
 		patience, recent = 4*time.Second, time.Minute
 	}
 	for _, other := range s.kinds {
-		if f.Prefix != "" || time.Since(other.last) >= recent || !f.Applies(other.writes, other.conditional) || other.rank(f) >= s.kinds[r.name].rank(f) {
+		if f.Prefix != "" || time.Since(other.last) >= recent || !f.Applies(other.traits) || other.rank(f) >= s.kinds[r.name].rank(f) {
 			continue
 		}
 		if time.Since(f.since) < patience {
@@ -187,18 +183,25 @@ func (s *Server) isLastUndisturbed(r *request) bool {
 // rank is lowest for the kind that a rule prefers. Writes get most of the failures.
 func (k *kind) rank(f *rule) int {
 	const writesPerRead = 4
-	if k.writes {
+	if k.traits.Writes {
 		return k.missed + k.failures[f.String()]
 	}
 	return k.missed + 1 + writesPerRead*k.failures[f.String()]
 }
 
-var errorCodes = map[int]gofakes3.ErrorCode{
-	http.StatusInternalServerError: gofakes3.ErrInternal, http.StatusServiceUnavailable: "SlowDown", http.StatusConflict: gofakes3.ErrConditionalRequestConflict,
+var errorCodes = map[int]string{
+	http.StatusInternalServerError: "InternalError", http.StatusServiceUnavailable: "SlowDown", http.StatusConflict: "ConditionalRequestConflict",
+}
+
+func injectedError(status int) apiError {
+	return apiError{status, errorCodes[status], "Rift has injected this error."}
 }
 
 // fail makes one attempt fail.
 func (s *Server) fail(f *rule, r *request) response {
+	if f.Mode == control.Short && !s.store.canShorten(r) { // its keys have been deleted meanwhile
+		return s.apply(r)
+	}
 	var got response
 	f.began, f.latest = cmp.Or(f.began, time.Now()), time.Now()
 	f.final = r.isFinalAttempt()
@@ -206,8 +209,14 @@ func (s *Server) fail(f *rule, r *request) response {
 		got = s.applyFor(f, r)
 	}
 	switch {
+	case f.Mode == control.Embedded:
+		return embed(r, injectedError(http.StatusInternalServerError))
+	case f.Mode == control.Short:
+		shortened := *r
+		shortened.shortened = true
+		return s.apply(&shortened)
 	case f.Status != 0:
-		return refusal(f.Status, errorCodes[f.Status], "Rift has injected this error.")
+		return injectedError(f.Status).response()
 	case r.Method == http.MethodGet && got.succeeded() && len(got.body) > 0:
 		got.breaks = true
 		return got

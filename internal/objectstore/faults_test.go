@@ -38,7 +38,7 @@ func newFaulty(t *testing.T) faulty {
 func (f faulty) send(method, key, body string) string {
 	request := must(http.NewRequest(method, f.url+key, strings.NewReader(body)))
 	request.Header.Set(ifMatch, "*")
-	if body == "old" {
+	if body == "old" || method == http.MethodGet {
 		request.Header = make(http.Header)
 	}
 	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
@@ -134,7 +134,7 @@ func TestOneNodeGoesOnWhileTheOthersWaitToRetry(t *testing.T) {
 			var writes []*request
 			for i := range byte(nodes) {
 				writes = append(writes, &request{Request: httptest.NewRequest("PUT", "/data/k", nil), name: "PUT", caller: netip.AddrFrom4([4]byte{3: i})})
-				s.note(writes[i])
+				s.note(writes[i], control.Traits{Writes: true})
 			}
 			var caught []bool
 			for _, r := range writes {

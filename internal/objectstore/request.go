@@ -1,23 +1,28 @@
 package objectstore
 
 import (
+	"bufio"
 	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"net/http/httputil"
 	"net/netip"
+	"net/textproto"
 	"net/url"
-	"slices"
+	"strconv"
 	"strings"
 
 	"rift/internal/base/lists"
+	"rift/internal/objectstore/control"
 	"rift/internal/wire"
 )
 
-// The limits of one request, and of all data, in bytes.
-const maxBody, maxData = 256 << 20, 1 << 30
+// maxBody limits one request, in bytes.
+const maxBody = 256 << 20
 
 const (
 	payloadHeader = "X-Amz-Content-Sha256"
@@ -26,36 +31,103 @@ const (
 	invocationHeader = "Amz-Sdk-Invocation-Id"
 )
 
-// A request is an HTTP request whose body has been read.
+// A request is an HTTP request whose body has been read. Its headers include those that came in
+// the query or after the body.
 type request struct {
 	*http.Request
 	caller      netip.Addr
 	bucket, key string
 	query       url.Values
 	body        []byte
-	name        string // see [control.Outcome]
+	checksum    checksum // of the body, if the request has one
+	name        string   // see [control.Outcome]
+	operation   operation
+	shortened   bool // a listing is to return only a part of its page
 }
 
+// readRequest returns a request, and an error if it cannot be served whatever the store holds.
 func readRequest(from *http.Request) (r *request, err error) {
 	caller, _ := netip.ParseAddrPort(from.RemoteAddr) // it is that of a TCP connection
-	r = &request{Request: from, caller: caller.Addr().Unmap(), query: from.URL.Query(), name: wire.HTTPName(from.Method, from.URL.EscapedPath())}
+	r = &request{Request: from.Clone(from.Context()), caller: caller.Addr().Unmap(), name: wire.HTTPName(from.Method, from.URL.EscapedPath())}
 	r.bucket, r.key, _ = strings.Cut(strings.TrimPrefix(from.URL.Path, "/"), "/")
+	r.query, err = url.ParseQuery(strings.ReplaceAll(from.URL.RawQuery, ";", "%3B"))
+	if err != nil {
+		return r, badRequest("InvalidURI", "The query is invalid: %v.", err)
+	}
+	for name, values := range r.query {
+		if strings.HasPrefix(strings.ToLower(name), amzPrefix) { // it is a presigned URL
+			r.Header[http.CanonicalHeaderKey(name)] = values
+			r.query.Del(name)
+		}
+	}
 	if action := lists.First([]string{"uploads", "uploadId", "delete"}, r.query.Has); action != "" {
 		r.name += "?" + action
 	}
-	body := io.Reader(from.Body)
-	if strings.HasPrefix(from.Header.Get(payloadHeader), "STREAMING-") { // signatures are chunk extensions
-		body = httputil.NewChunkedReader(body)
+	if err := r.readBody(); err != nil {
+		return r, err
 	}
-	r.body, err = io.ReadAll(io.LimitReader(body, maxBody+1))
-	return r, err
+	if r.operation, err = route(r); err != nil {
+		return r, err
+	}
+	return r, r.checkDigests()
+}
+
+// readBody reads the whole body, since S3 never stores a part of an object.
+func (r *request) readBody() error {
+	body, size := io.Reader(r.Body), r.ContentLength
+	var chunks *bufio.Reader
+	if strings.HasPrefix(r.Header.Get(payloadHeader), "STREAMING-") { // signatures are chunk extensions
+		chunks = bufio.NewReader(body)
+		body = httputil.NewChunkedReader(chunks)
+		size, _ = strconv.ParseInt(cmp.Or(r.Header.Get("X-Amz-Decoded-Content-Length"), "-1"), 10, 64)
+	}
+	var err error
+	if size <= maxBody {
+		r.body, err = io.ReadAll(io.LimitReader(body, maxBody+1))
+	}
+	if size > maxBody || len(r.body) > maxBody {
+		_, _ = io.Copy(io.Discard, r.Body) // most clients read no response before they have sent all
+		return unsupportedError(fmt.Sprintf("a body of over %d MiB", maxBody>>20))
+	}
+	if chunks != nil && err == nil {
+		var trailers textproto.MIMEHeader
+		if trailers, err = textproto.NewReader(chunks).ReadMIMEHeader(); errors.Is(err, io.EOF) {
+			err = nil
+		}
+		maps.DeleteFunc(trailers, func(name string, _ []string) bool { return !strings.HasPrefix(strings.ToLower(name), checksumPrefix) })
+		maps.Copy(r.Header, trailers)
+	}
+	if err != nil || size >= 0 && size != int64(len(r.body)) {
+		return badRequest("IncompleteBody", "The body does not have the length that the request states.")
+	}
+	return nil
+}
+
+func (r *request) resource() resource {
+	switch {
+	case r.key != "":
+		return onObject
+	case r.bucket != "":
+		return onBucket
+	}
+	return onService
+}
+
+func (r *request) has(header string) bool { return len(r.Header.Values(header)) > 0 }
+
+// number returns a parameter that must not be negative.
+func (r *request) number(name string, byDefault int) (int, error) {
+	if !r.query.Has(name) {
+		return byDefault, nil
+	}
+	n, err := strconv.ParseUint(r.query.Get(name), 10, 31)
+	if err != nil {
+		return 0, invalidArgument(name, r.query.Get(name))
+	}
+	return int(n), nil
 }
 
 func (r *request) writes() bool { return r.Method != http.MethodGet && r.Method != http.MethodHead }
-
-func (r *request) isConditional() bool {
-	return r.Header.Get(ifMatch)+r.Header.Get(ifNoneMatch) != ""
-}
 
 // repeats reports whether the request is another attempt at an earlier one.
 func (r *request) repeats(first *request) bool {
@@ -64,63 +136,18 @@ func (r *request) repeats(first *request) bool {
 		same("Range") && same(sourceHeader) && (r.writes() || same(invocationHeader))
 }
 
-var (
-	// The parameters of queries that the service understands, or that only sign a request.
-	bucketParameters = strings.Fields(`location versioning delete uploads list-type prefix delimiter max-keys marker start-after
-		continuation-token encoding-type fetch-owner max-uploads key-marker upload-id-marker`)
-	objectParameters  = strings.Fields("uploads uploadId partNumber max-parts part-number-marker")
-	ignoredParameters = strings.Fields("x-id x-amz- response- awsaccesskeyid signature expires")
-
-	// unsupportedHeaders has the prefixes of those that would change a result.
-	unsupportedHeaders = strings.Fields(`x-amz-copy-source- x-amz-write-offset x-amz-object-lock x-amz-bucket-object-lock x-amz-if-
-		x-amz-rename- x-amz-target`)
-)
-
-func hasPrefixIn(name string, prefixes []string) bool {
-	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(strings.ToLower(name), prefix) })
-}
-
-// unsupported names a feature that the request needs and the service lacks, or returns "". stored
-// is the size of all data.
-func (r *request) unsupported(stored int) string {
-	known := objectParameters
-	if r.key == "" {
-		known = bucketParameters
-	}
-	for _, name := range slices.Sorted(maps.Keys(r.query)) {
-		if !slices.Contains(known, name) && !hasPrefixIn(name, ignoredParameters) {
-			return "the parameter " + url.QueryEscape(name)
-		}
-	}
-	if name := lists.First(slices.Sorted(maps.Keys(r.Header)), func(name string) bool { return hasPrefixIn(name, unsupportedHeaders) }); name != "" {
-		return "the header " + name
-	}
-	source, isPart := r.Header.Get(sourceHeader), r.query.Has("partNumber")
-	switch {
-	case len(r.body) > maxBody:
-		return fmt.Sprintf("a body of over %d MiB", maxBody>>20)
-	case r.Method == http.MethodPut && stored+len(r.body) > maxData:
-		return fmt.Sprintf("storing over %d MiB in total", maxData>>20)
-	case r.query.Has("versioning") && r.writes(), strings.Contains(source, "?versionId"):
-		return "versioning"
-	case r.query.Has("delete") && (bytes.Contains(r.body, []byte("<ETag>")) || bytes.Contains(r.body, []byte("<VersionId>"))):
-		return "conditions and versions"
-	case isPart && (source != "" || !r.query.Has("uploadId") || len(r.body) == 0):
-		return "reading a part, copying one, or an empty one"
-	case r.query.Has("uploads") && r.query.Get("delimiter") != "":
-		return "a delimiter"
-	case strings.Contains(r.Header.Get("Range"), ","):
-		return "several ranges"
-	case r.writes() && (r.bucket == "" || r.Method == http.MethodPost && r.key == "" && !r.query.Has("delete")):
-		return "forms, or other AWS services"
-	case r.writes() && !slices.Contains([]string{"", "*"}, r.Header.Get(ifNoneMatch)):
-		return "an " + ifNoneMatch + " other than *"
-	}
-	return ""
-}
-
 // isFinalAttempt reports whether one of AWS's SDKs says that it will not retry the request.
 func (r *request) isFinalAttempt() bool {
 	fields, _ := url.ParseQuery(strings.ReplaceAll(r.Header.Get("Amz-Sdk-Request"), "; ", "&")) // "attempt=3; max=3"
 	return fields.Has("max") && fields.Get("attempt") == fields.Get("max")
+}
+
+// traits returns what decides the ways in which a request can fail.
+func (s *store) traits(r *request) control.Traits {
+	t := r.operation.traits
+	t.Writes, t.Conditional = r.writes(), r.Header.Get(ifMatch)+r.Header.Get(ifNoneMatch) != ""
+	if t.Lists {
+		t.Lists = s.canShorten(r)
+	}
+	return t
 }

@@ -31,10 +31,12 @@ const (
 	Lost     Mode = "lost"     // the request is served, but the connection breaks
 	Conflict Mode = "conflict" // a conditional write is refused with 409
 	Late     Mode = "late"     // the connection breaks, and the write is applied when the fault ends
+	Short    Mode = "short"    // a listing has only some of its keys, and says that it is truncated
+	Embedded Mode = "embedded" // the status is 200, but the body has an error, and nothing changes
 )
 
 // Modes lists all modes.
-var Modes = []Mode{Before, After, Lost, Conflict, Late}
+var Modes = []Mode{Before, After, Lost, Conflict, Late, Short, Embedded}
 
 // Persistent is more attempts than the usual SDKs make.
 const Persistent = 12
@@ -56,6 +58,7 @@ const StallTime = time.Second
 func (f Failure) String() string {
 	text := map[Mode]string{
 		Before: "an error", After: "an error after the write", Lost: "a lost response", Conflict: "a conflict", Late: "a late write",
+		Short: "a short page", Embedded: "an error inside a 200",
 	}[f.Mode]
 	if f.Times >= Persistent {
 		text += " at every attempt"
@@ -66,15 +69,40 @@ func (f Failure) String() string {
 	return text
 }
 
+// Common lists the failures that any write can have.
+var Common = []Failure{{Mode: Before, Times: Persistent}, {Mode: Lost, Times: 1}, {Mode: After, Times: 1}, {Mode: Late, Times: 1}}
+
 // Required lists the failures that each kind of request must have had, as far as they apply to it.
-var Required = []Failure{{Mode: Before, Times: Persistent}, {Mode: Lost, Times: 1}, {Mode: After, Times: 1}, {Mode: Late, Times: 1}, {Mode: Conflict, Times: 1}}
+var Required = slices.Concat(Common, []Failure{{Mode: Conflict, Times: 1}, {Mode: Short, Times: 1}, {Mode: Embedded, Times: 1}})
 
 // BeforeCrashes lists those that each kind of write must also have had, if nodes may be killed.
 var BeforeCrashes = []Failure{{Mode: Before, Times: Persistent, Stall: true}, {Mode: Late, Times: 1, Stall: true}, {Mode: After, Times: Persistent, Stall: true}}
 
-// Applies reports whether a request can fail in this way.
-func (f Failure) Applies(writes, conditional bool) bool {
-	return slices.Contains([]Mode{Before, Lost}, f.Mode) && !f.Stall || writes && (f.Mode != Conflict || conditional)
+// Traits decide the ways in which a request can fail.
+type Traits struct {
+	Writes, Conditional bool
+	Lists               bool // it lists several keys
+	Embeds              bool // S3 may send its status before it knows the result
+}
+
+// Union returns the traits that either has.
+func (t Traits) Union(u Traits) Traits {
+	return Traits{t.Writes || u.Writes, t.Conditional || u.Conditional, t.Lists || u.Lists, t.Embeds || u.Embeds}
+}
+
+// Applies reports whether a request with some traits can fail in this way.
+func (f Failure) Applies(t Traits) bool {
+	switch f.Mode {
+	case Before, Lost:
+		return t.Writes || !f.Stall
+	case Conflict:
+		return t.Writes && t.Conditional
+	case Short:
+		return t.Lists && !f.Stall
+	case Embedded:
+		return t.Embeds
+	}
+	return t.Writes
 }
 
 // A Rule describes one fault.

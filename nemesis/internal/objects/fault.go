@@ -132,6 +132,10 @@ func (f *Fault) describe() string {
 	switch mode, applied := f.failure.Mode, f.outcome.Applied > 0; {
 	case mode == control.Late:
 		return fmt.Sprintf("the connection broke while S3 still had to apply %s", request)
+	case mode == control.Short:
+		return fmt.Sprintf("S3 left half of the keys of %s for the next page", request)
+	case mode == control.Embedded:
+		return fmt.Sprintf("S3 refused %s with an error inside a 200 response", request)
 	case mode == control.Lost && applied:
 		return fmt.Sprintf("S3 applied %s, but its response was lost", request)
 	case mode == control.Lost:

@@ -28,7 +28,8 @@ const othersPass, othersWait = "pass", "wait"
 var Error = fault.Kind{
 	Name: "s3-error",
 	Doc: "Fails a node's request to the S3 service for some attempts (times): with an error before or after it is applied, a lost response, " +
-		"a conflict, or a write that lands at the heal (mode=before, after, lost, conflict or late). " +
+		"a conflict, a write that lands at the heal, a short page of a listing, or an error inside a 200 " +
+		"(mode=before, after, lost, conflict, late, short or embedded). " +
 		"With others=wait, it lasts until the node gives up, and further writes of that kind wait until a second after the heal.",
 	Targets:   []string{fault.One},
 	Class:     faultclass.Objects,
@@ -40,7 +41,7 @@ var Error = fault.Kind{
 	Proof:     "the service counts the attempts that it failed, and those that it applied",
 	Draw: func(r *rand.Rand, allowed []string) history.PlannedFault {
 		p := fault.DrawAimed(r, allowed)
-		failure := control.Required[r.IntN(len(control.Required)-1)] // a store may have no conditional writes
+		failure := control.Common[r.IntN(len(control.Common))]
 		p.Args, p.Trigger = Arguments(failure), &history.Trigger{On: history.OnRequest, Within: history.Duration(Wait)}
 		return p
 	},
@@ -88,7 +89,7 @@ func parse(p history.PlannedFault) (f control.Failure, err error) {
 	case !slices.Contains(control.Modes, f.Mode):
 		return f, fault.UnknownError{Field: p.Kind + " argument " + argMode, Given: string(f.Mode), Allowed: lists.Strings(control.Modes)}
 	case status != "" && allowed == nil:
-		return f, fmt.Errorf("invalid %s argument %s: %s=%s has no response", p.Kind, argStatus, argMode, f.Mode)
+		return f, fmt.Errorf("invalid %s argument %s: %s=%s has no error status", p.Kind, argStatus, argMode, f.Mode)
 	case status != "" && !slices.Contains(allowed, status):
 		return f, fault.UnknownError{Field: p.Kind + " argument " + argStatus, Given: status, Allowed: allowed}
 	}
@@ -99,6 +100,8 @@ func parse(p history.PlannedFault) (f control.Failure, err error) {
 	others := cmp.Or(p.Args[argOthers], othersPass)
 	if f.Stall = others == othersWait; !f.Stall && others != othersPass {
 		return f, fault.UnknownError{Field: p.Kind + " argument " + argOthers, Given: others, Allowed: []string{othersPass, othersWait}}
+	} else if f.Stall && f.Mode == control.Short {
+		return f, fmt.Errorf("invalid %s argument %s: %s=%s affects no write", p.Kind, argOthers, argMode, f.Mode)
 	}
 	return f, nil
 }
