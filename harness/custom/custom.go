@@ -173,7 +173,11 @@ func (s *System) MostNodes() (limit int, why string) {
 		return s.Nodes(), "its system file lists each node separately"
 	}
 	if s.file.MaxNodes > 0 {
-		return s.file.NodeLimit(), fmt.Sprintf("its system file sets max-nodes: %d", s.file.MaxNodes)
+		why = fmt.Sprintf("its system file sets max-nodes: %d", s.file.MaxNodes)
+		if s.file.ObjectStore() != "" {
+			why += ", and --nodes also counts the S3 service"
+		}
+		return s.file.NodeLimit(), why
 	}
 	return math.MaxInt, ""
 }

@@ -73,7 +73,9 @@ func (u *upload) choose(chosen []chosenPart) (parts []*object, _ error) {
 	for i, c := range chosen {
 		part, last := u.parts[c.PartNumber], i == len(chosen)-1
 		switch {
-		case !last && chosen[i+1].PartNumber <= c.PartNumber:
+		case !last && chosen[i+1].PartNumber == c.PartNumber:
+			return nil, unsupportedError("a part that is listed twice")
+		case !last && chosen[i+1].PartNumber < c.PartNumber:
 			return nil, badRequest("InvalidPartOrder", "The parts must be in ascending order.")
 		case !c.matches(part):
 			return nil, badRequest("InvalidPart", "Part %d does not exist, or has another ETag or checksum.", c.PartNumber)
@@ -121,7 +123,7 @@ func (u *upload) verify(r *request, o *object, chosen []chosenPart) error {
 		return err
 	}
 	if u.checksumType == composite && slices.ContainsFunc(chosen, func(c chosenPart) bool { return len(c.Checksums) == 0 }) {
-		return badRequest("InvalidRequest", "The request must have the %s checksum of each part.", u.algorithm)
+		return unsupportedError("a composite checksum without those of the parts")
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync"
@@ -88,6 +89,40 @@ func TestEachFailureHasItsEffect(t *testing.T) {
 		got := []string{put("new"), f.send("GET", "wal-1", ""), put("new"), put("new"), put("later")}
 		outcome := must(f.End(t.Context(), 1))
 		expect(t, fmt.Sprint(append(got, f.send("GET", "wal-1", "")), outcome.Failed, outcome.Applied), want)
+	}
+}
+
+func TestAShortPageLeavesKeysForTheNext(t *testing.T) {
+	f := newFaulty(t)
+	keys := func(query string) string {
+		return fmt.Sprint(regexp.MustCompile(`k\d|true|false`).FindAllString(f.send("GET", query, ""), -1))
+	}
+	for _, key := range []string{"k1", "k2", "k3", "k4"} {
+		f.send("PUT", key, "old")
+	}
+	f.arm(control.Failure{Mode: control.Short, Times: 1}, "", f.Inject)
+	expect(t, []string{f.send("GET", "k1", ""), keys("?prefix=k1"), keys(""), keys("?marker=k2")}, "[old [k1 false k1] [true k1 k2] [k2 false k3 k4]]")
+	expect(t, must(f.End(t.Context(), 1)).Failed, 1)
+	expect(t, must(f.Report(t.Context())).Tried["GET /data/"]["a short page"], "[1]")
+}
+
+func TestAnErrorInsideA200ChangesNothing(t *testing.T) {
+	const parts = `<C><Part><PartNumber>1</PartNumber><ETag>149603e6c03516362a8da23f624db945</ETag></Part></C>`
+	for _, c := range []struct{ request, body, header, before, after string }{
+		{"PUT /data/new", "", "X-Amz-Copy-Source: data/k", "404 old", "old old"},
+		{"POST /data/new?uploadId=000000000001", parts, "", "404 old", "old old"},
+		{"POST /data?delete", "<D><Object><Key>k</Key></Object></D>", "", "404 old", "404 404"},
+	} {
+		f := newFaulty(t)
+		f.arm(control.Failure{Mode: control.Embedded, Times: 1}, "", f.Inject)
+		for _, step := range [][2]string{{"PUT", "k"}, {"POST", "new?uploads"}, {"PUT", "new?uploadId=000000000001&partNumber=1"}} {
+			expect(t, f.send(step[0], step[1], "old"), 200)
+		}
+		for attempt, want := range []string{c.before, c.after} {
+			got := exchange(f.server, c.request, c.body, c.header)
+			expect(t, []bool{strings.HasPrefix(got, "200"), strings.Contains(got, "<Code>InternalError")}, []bool{true, attempt == 0})
+			expect(t, f.send("GET", "new", "")+" "+f.send("GET", "k", ""), want)
+		}
 	}
 }
 

@@ -137,6 +137,8 @@ func (op operation) checkHeader(name, value string) error {
 	case !isListed(name, amzPrefix+" if- range content-range"):
 	case !isListed(name, commonHeaders, op.headers):
 		return unsupportedError("the header " + name)
+	case strings.HasPrefix(name, metadataPrefix) && strings.ContainsFunc(value, func(c rune) bool { return c >= utf8.RuneSelf }):
+		return unsupportedError("metadata that is not ASCII") // S3 would return it in another encoding
 	case isLimited && value != "" && !slices.Contains(values, value):
 		return unsupportedError("this value of the header " + name)
 	}

@@ -13,6 +13,7 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 
 	"rift/internal/base/lists"
@@ -60,6 +61,9 @@ func Main(args []string) error {
 
 // ServeHTTP implements [http.Handler].
 func (s *Server) ServeHTTP(w http.ResponseWriter, from *http.Request) {
+	if from.ContentLength == 0 && strings.EqualFold(from.Header.Get("Expect"), "100-continue") {
+		w.WriteHeader(http.StatusContinue) // net/http would not, and boto3 then hangs on the next response
+	}
 	r, err := readRequest(from)
 	if err == nil {
 		s.serve(r).send(w)

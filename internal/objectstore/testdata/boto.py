@@ -33,6 +33,11 @@ s3.upload_fileobj(io.BytesIO(large), "data", "z")
 s3.download_fileobj("data", "z", copy)
 assert copy.getvalue() == large
 
+s3.copy({"Bucket": "data", "Key": "z"}, "data", keys[0])  # it copies parts
+assert s3.get_object(Bucket="data", Key=keys[0])["Body"].read() == large
+assert s3.list_objects_v2(Bucket="data", Prefix="none")["KeyCount"] == 0
+assert "Status" not in s3.get_bucket_versioning(Bucket="data")
+
 assert code_of(s3.delete_bucket) == "BucketNotEmpty"
 many = [{"Key": str(n)} for n in range(1001)]
 assert code_of(s3.delete_objects, Delete={"Objects": many}) == "MalformedXML"

@@ -45,7 +45,7 @@ func TestACorrectStatelessStoreNeedsNoDiskOrFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	power, s3 := guarantee.Find(s.Guarantees, guarantee.Durability, faultclass.Power), guarantee.Find(s.Guarantees, guarantee.Durability, faultclass.Objects)
-	if !power.RuledOut || s3.Injected < 20 || s3.Checklist.Done < len(control.Required) || s3.Result == guarantee.Held {
+	if !power.RuledOut || s3.Injected < 20 || s3.Checklist.Done <= len(control.Common) || s3.Result == guarantee.Held {
 		t.Errorf("the cell for power failures is %+v, and that for S3 errors %+v", power, s3)
 	}
 }
@@ -76,6 +76,15 @@ func TestAnUnsupportedRequestCausesNoFinding(t *testing.T) {
 	file := strings.Replace(objectsFile, "put: /$KEY", `put: "/$KEY%3Ftagging"`, 1)
 	p := newProject(t, objectsSource, strings.Replace(file, "$VALUE}", "$VALUE, ok: [200, 500]}", 1))
 	p.rift(2, "sim kv.yaml -w register --nemesis none --time 10s --rate 40 --concurrency 24 --op-timeout 5s --seed 1", "does not support the parameter tagging")
+}
+
+func TestASweepFindsWhatASingleServerOverlooksInA200(t *testing.T) {
+	p := newProject(t, "./testdata/lister", strings.Replace(objectsFile, "port: 8080", "port: 8080, nodes: 1", 1)+"max-nodes: 1")
+	const sweep = "sim kv.yaml -w durability --nemesis s3-sweep --time 10s --rate 20 --seed 1 --set retries="
+	p.rift(0, sweep+"careful", "for the next page", "an error inside a 200")
+	p.rift(1, sweep+"first-page")
+	p.rift(1, sweep+"trusts-200")
+	p.rift(64, "sim kv.yaml --nodes 3", "max-nodes: 1")
 }
 
 func TestOnlyTheLinksOfADependencyGetFaults(t *testing.T) {
