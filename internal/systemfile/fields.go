@@ -332,7 +332,8 @@ var requestFields = append(methodFields(), []yamlconf.Field[Request]{
 	yamlconf.NewField("ok", yamlconf.List("a list of HTTP statuses", status), func(q *Request, v []int) { q.OK = v },
 		"statuses that mean success; default: 200 to 299"),
 	yamlconf.NewField("fail", responses, func(q *Request, v []responseSet) { q.Fail, q.FailText = union(v) },
-		`errors that mean the operation definitely had no effect; a pattern that names a field, such as '"success":false', also matches a response with a success status`),
+		"errors that mean the operation definitely had no effect; "+
+			"a pattern that names a field, such as `'\"success\":false'`, also matches a response with a success status"),
 	yamlconf.NewField("missing", responses, func(q *Request, v []responseSet) { q.Missing, q.MissingText = union(v) },
 		"errors that mean the key to read does not exist; default: 404, NOT_FOUND, and messages such as \"key not found\""),
 	yamlconf.NewField("mismatch", responses, func(q *Request, v []responseSet) { q.Mismatch, q.MismatchText = union(v) },
@@ -348,7 +349,7 @@ var requestFields = append(methodFields(), []yamlconf.Field[Request]{
 		}
 	},
 		"what the path in value holds if a write or a cas took effect; default: true, or a number above 0. "+
-			"A mapping such as {.success: true} makes every response an error whose fields hold anything else"),
+			"A mapping such as `{.success: true}` makes every response an error whose fields hold anything else"),
 	yamlconf.NewField("encoding", yamlconf.OneOf("base64"), func(q *Request, v string) { q.Encoding = v },
 		"how the value is encoded in the response; default: not encoded"),
 	yamlconf.NewField("version", yamlconf.String, func(q *Request, v string) { q.Version = v },

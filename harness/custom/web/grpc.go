@@ -54,13 +54,14 @@ var usualRefusal = regexp.MustCompile(`(?i)^(?:err|fail|redirect|reject|retry|bu
 // field may be an empty message. For a read, any alternative to the value is one.
 func (r *request) refusalIn(m protoreflect.Message) string {
 	holdsValue := func(f protoreflect.FieldDescriptor) bool { return strings.HasPrefix(r.Value+".", "."+f.TextName()+".") }
+	reads := r.tells() && r.function != ownOperation && r.function != ownCheck
 	for _, oneof := range protofile.Items(m.Descriptor().Oneofs()) {
 		set := m.WhichOneof(oneof)
 		if set == nil || oneof.Fields().Len() < 2 || holdsValue(set) || r.function == view {
 			continue
 		}
 		name := set.TextName()
-		if slices.Contains(r.Error, "."+name) || usualRefusal.MatchString(name) || r.tells() && slices.ContainsFunc(protofile.Items(oneof.Fields()), holdsValue) {
+		if slices.Contains(r.Error, "."+name) || usualRefusal.MatchString(name) || reads && slices.ContainsFunc(protofile.Items(oneof.Fields()), holdsValue) {
 			return name
 		}
 	}

@@ -81,7 +81,10 @@ func TestAnUnsupportedRequestCausesNoFinding(t *testing.T) {
 func TestASweepFindsWhatASingleServerOverlooksInA200(t *testing.T) {
 	p := newProject(t, "./testdata/lister", strings.Replace(objectsFile, "port: 8080", "port: 8080, nodes: 1", 1)+"max-nodes: 1")
 	const sweep = "sim kv.yaml -w durability --nemesis s3-sweep --time 10s --rate 20 --seed 1 --set retries="
-	p.rift(0, sweep+"careful", "for the next page", "an error inside a 200")
+	p.rift(0, sweep+"careful")
+	if ran := p.read("store/latest/ran.txt"); !strings.Contains(ran, "for the next page") || !strings.Contains(ran, "an error inside a 200") {
+		t.Errorf("the faults were:\n%s", ran)
+	}
 	p.rift(1, sweep+"first-page")
 	p.rift(1, sweep+"trusts-200")
 	p.rift(64, "sim kv.yaml --nodes 3", "max-nodes: 1")
