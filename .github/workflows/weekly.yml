@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-all, race, bugs, mistakes, shortcuts, mutants, races, verdicts, ids, fixes, changes, isolation, suites, fuzz, kubernetes-test]
+        target: [test-all, race, bugs, mistakes, shortcuts, mutants, races, verdicts, ids, fixes, changes, isolation, suites, sequences, fuzz, kubernetes-test]
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-go@v7

@@ -14,10 +14,13 @@ FAULT_TRIALS ?= 20
 FUZZ_TIME    ?= 20s
 BENCH_TIME   ?= 3x
 
-.PHONY: score consensus cost races mistakes fixes isolation shortcuts restores suites changes ids fuzz coverage mutants bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test faults manual verdicts
+.PHONY: score consensus cost races mistakes fixes isolation shortcuts restores suites sequences changes ids fuzz coverage mutants bench bench-report etcdbench manykeys proto kills machines engines kubernetes kubernetes-test faults manual verdicts
 
 suites: ## run other projects' tests on Linux and in the simulation, and compare: harness/sim/internal/kernel/README.md
 	cd harness/sim/native && $(GO) test -vet=off -timeout 2h -parallel $(CORES) -run 'TestSuites/$(SUITES)' -suites
+
+sequences: ## run SEQUENCES (10000) of calls on sockets and pipes on Linux and in the simulation, and compare: harness/sim/internal/kernel/README.md
+	cd harness/sim/native && $(GO) test -vet=off -timeout 1h -parallel $(CORES) -run TestSequencesBehaveAsOnLinux -sequences $(or $(SEQUENCES),10000)
 
 verdicts: rift ## check the verdicts of CASES (1000) generated suites and stores, and of CLUSTERS (300): CONTRIBUTING.md
 	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run 'TestGenerated(Cases|Environments)' -rift $(abspath $(RIFT)) -cases $(or $(CASES),1000)

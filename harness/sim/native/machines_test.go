@@ -48,16 +48,17 @@ func powerScenario(ctx context.Context, _ []string) {
 		nodes[1].python(ctx, `
 import errno, socket, threading, time
 began, results = time.monotonic() - 1, {}
-def run(name, sends_at=None, **options):
+def run(name, sends_at=None, fills=False, **options):
     s = socket.create_connection(("n1", 80))
     for option, value in options.items():
         s.setsockopt(socket.SOL_SOCKET if option.startswith("SO_") else socket.IPPROTO_TCP, getattr(socket, option), value)
     if sends_at: time.sleep(sends_at - 1); s.send(b"x")
     s.settimeout(100)
-    try: result = s.recv(1)
+    try: result = s.sendall(bytes(2 << 20)) if fills else s.recv(1)
     except OSError as e: result = errno.errorcode.get(e.errno, "still waiting")
     results[name] = result, int(time.monotonic() - began) // 5 * 5
 all = [threading.Thread(target=run, args=[name], kwargs=options) for name, options in {
+    "full": dict(fills=True),
     "idle": {},
     "keepalive": dict(SO_KEEPALIVE=1, TCP_KEEPIDLE=5, TCP_KEEPINTVL=2, TCP_KEEPCNT=3),
     "late keepalive": dict(SO_KEEPALIVE=1, TCP_KEEPIDLE=41),
@@ -76,7 +77,7 @@ for name in sorted(results): print(name + ":", *results[name])
 
 func TestPeersMustNoticeAPowerFailureThemselves(t *testing.T) {
 	t.Parallel()
-	expect(t, scenario(t, "power"), "idle: still waiting 100\nkeepalive: ETIMEDOUT 10\nlate keepalive: ECONNRESET 40\n"+
+	expect(t, scenario(t, "power"), "full: ECONNRESET 30\nidle: still waiting 100\nkeepalive: ETIMEDOUT 10\nlate keepalive: ECONNRESET 40\n"+
 		"sender: ECONNRESET 30\nuser timeout: ETIMEDOUT 15\n")
 }
 

@@ -24,7 +24,9 @@ type connection struct {
 	underway       []*segment // that it has sent, in order
 	unacknowledged int        // bytes that its peer has not read
 	shut           bool       // it can send no more
-	ended          bool       // nothing more will arrive
+	shutFirst      bool       // it has sent a FIN before it received one
+	ended          bool       // reads no longer wait
+	finished       bool       // it has received a FIN
 	reset          bool
 
 	keepsPort bool          // it goes through TIME_WAIT, if it closes first
@@ -38,6 +40,7 @@ type connection struct {
 // A segment is something that is sent on a connection. Segments take effect in order.
 type segment struct {
 	effect  func()
+	size    int // of its data
 	sent    time.Duration
 	arrived bool
 	held    bool // by a MessageTrap
@@ -54,7 +57,7 @@ func (s *socket) incoming() wire.Flow {
 // send sends a segment to the peer.
 func (s *socket) send(data []byte, effect func()) {
 	w := s.machine.world
-	g := &segment{effect: effect, sent: w.now}
+	g := &segment{effect: effect, size: len(data), sent: w.now}
 	s.underway = append(s.underway, g)
 	p := packet{machine: s.machine, from: s.local, to: s.remote, data: data}
 	p.hold = func() (release func()) {
@@ -75,7 +78,7 @@ func (s *socket) send(data []byte, effect func()) {
 
 // deliver lets the segments take effect that have arrived, as far as none before them is missing.
 func (s *socket) deliver() {
-	for len(s.underway) > 0 && s.underway[0].arrived && !s.underway[0].held && !s.peer.machine.postpones(s) {
+	for len(s.underway) > 0 && s.underway[0].arrived && !s.underway[0].held && !s.stalled() && !s.peer.machine.postpones(s) {
 		g := s.underway[0]
 		s.underway[0], s.underway = nil, s.underway[1:]
 		g.effect()
@@ -83,7 +86,7 @@ func (s *socket) deliver() {
 }
 
 func (s *socket) readConnection(limit int, peek bool) (m message) {
-	before := s.size
+	before, stalled := s.size, s.peer.stalled()
 	s.machine.lastRead = s.machine.world.now
 	if s.kind == unix.SOCK_SEQPACKET {
 		m = s.next(limit, peek)
@@ -92,6 +95,9 @@ func (s *socket) readConnection(limit int, peek bool) (m message) {
 	}
 	if s.peer.acknowledge(before - s.size); s.remote.path != "" {
 		m.address = s.remote
+	}
+	if stalled {
+		s.peer.deliver()
 	}
 	return m
 }
@@ -118,29 +124,34 @@ func (s *socket) writeConnection(m message) {
 	}
 }
 
-// arrive takes data from the peer. A socket that is closed responds with a reset.
+// arrive takes data from the peer. A socket that is closed responds with a reset, and so does one
+// that is shut down in both directions.
 func (s *socket) arrive(m message) {
-	if s.push(m); !s.closed && !s.reset {
+	if !s.closed && !s.reset && !(s.ended && s.shut) {
+		s.push(m)
 		s.notify(unix.POLLIN)
 		return
 	}
-	s.discard()
+	if m.release(); !s.closed {
+		s.abort(unix.ECONNRESET)
+	}
 	s.sendReset()
 }
 
 // sendReset aborts the peer. A reset may overtake data, which is then lost.
 func (s *socket) sendReset() {
 	s.reset = true
+	s.dropUnsent()
 	packet{machine: s.machine, from: s.local, to: s.remote}.carry(func() { s.peer.abort(unix.ECONNRESET) })
 }
 
 // abort ends a connection, or the attempt to open one, with an error.
 func (s *socket) abort(errno unix.Errno) {
-	if s.reset && s.peer != nil {
+	if s.peer != nil && !s.connected() {
 		return
 	}
 	s.machine.world.Tape.Reset(s.incoming())
-	if s.ended && errno == unix.ECONNRESET {
+	if s.dropUnsent(); s.finished && !s.shut && errno == unix.ECONNRESET {
 		errno = unix.EPIPE
 	}
 	s.failed, s.connecting, s.ended, s.shut, s.reset = errno, false, true, true, s.peer != nil
@@ -152,13 +163,13 @@ func (s *socket) shutWrite() {
 	if s.shut {
 		return
 	}
-	s.shut, s.keepsPort = true, s.keepsPort && !s.ended
+	s.shut, s.shutFirst, s.keepsPort = true, !s.finished, s.keepsPort && !s.finished
 	s.send(nil, func() {
 		if s.peer.reset {
 			s.peer.sendReset()
 			return
 		}
-		s.peer.ended = true
+		s.peer.ended, s.peer.finished = true, true
 		s.peer.notify(s.peer.events())
 	})
 }
@@ -169,13 +180,17 @@ func (s *socket) closeConnection() {
 	s.machine.streams = remove(s.machine.streams, s)
 	s.machine.world.cancel(s.nextLook)
 	switch abortive := s.abortive || s.size > 0; {
+	case s.reset && len(s.peer.underway) > 0 && s.freeSpace() <= 0:
+		s.peer.probeWindow()
 	case s.peer == nil || s.reset:
 	case s.family == unix.AF_UNIX:
-		if s.size > 0 {
+		if len(s.messages) > 0 {
 			s.peer.failed = unix.ECONNRESET
 		}
+		s.peer.acknowledge(s.size)
 		s.hangUp(true, true)
-	case abortive:
+	case abortive && s.connected():
+		s.dropUnsent()
 		s.send(nil, func() { s.peer.abort(unix.ECONNRESET) })
 	default:
 		if s.shutWrite(); s.keepsPort {

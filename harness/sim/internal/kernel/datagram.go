@@ -2,17 +2,26 @@
 
 package kernel
 
-import "golang.org/x/sys/unix"
+import (
+	"math"
+
+	"golang.org/x/sys/unix"
+)
 
 const maxDatagram = 65507
 
 // sendDatagram sends a UDP datagram.
 func (s *socket) sendDatagram(m message) unix.Errno {
+	if s.local.Port() == 0 && s.bindPort(s.local.AddrPort) != 0 {
+		return unix.EAGAIN
+	}
 	if m.address.family == unix.AF_UNSPEC {
 		m.address = s.remote
 	}
 	to, target, errno := s.destination(m.address)
 	switch {
+	case len(m.data) > math.MaxUint16:
+		return unix.EMSGSIZE
 	case m.address.family == unix.AF_UNSPEC:
 		return unix.EDESTADDRREQ
 	case errno != 0:
@@ -21,6 +30,10 @@ func (s *socket) sendDatagram(m message) unix.Errno {
 		return unix.EINVAL
 	case len(m.data) > maxDatagram:
 		return unix.EMSGSIZE
+	case s.failed != 0:
+		return s.takeError()
+	case s.shut:
+		return unix.EPIPE
 	}
 	from, errno := s.source(to.Addr())
 	if errno != 0 {

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -205,8 +206,8 @@ func (t *thread) fcntl() int64 {
 		}
 	case command == unix.F_SETPIPE_SZ:
 		size := t.execute()
-		if p, ok := f.object.(interface{ resize(int) }); ok && size > 0 {
-			p.resize(int(size))
+		if p, ok := f.object.(interface{ resize(int) unix.Errno }); ok && size > 0 {
+			return cmp.Or(failure(p.resize(int(size))), size)
 		}
 		return size
 	}
@@ -247,6 +248,9 @@ func (t *thread) ioctl() int64 {
 	case request == keepOnExec || request == closeOnExec:
 		t.process.fds[t.int(0)] = descriptor{f, request == closeOnExec}
 	case request == unix.TIOCINQ:
+		if s, ok := f.object.(*socket); ok && s.listening {
+			return failure(unix.EINVAL)
+		}
 		if o, ok := f.object.(interface{ unread() int }); ok {
 			store(t, t.args[2], int32(o.unread()))
 			return 0

@@ -18,7 +18,7 @@ type output struct {
 	to    io.Writer
 }
 
-func (*output) room() (int, unix.Errno) { return unlimited, 0 }
+func (*output) room(int) (int, unix.Errno) { return unlimited, 0 }
 
 func (o *output) write(m message) unix.Errno {
 	o.world.noteOutput(m.data)
@@ -87,7 +87,7 @@ func (e *eventFile) events() uint32 {
 	return e.counter.events() | unix.POLLOUT
 }
 
-func (*eventFile) room() (int, unix.Errno) { return unlimited, 0 }
+func (*eventFile) room(int) (int, unix.Errno) { return unlimited, 0 }
 
 func (e *eventFile) write(m message) unix.Errno {
 	if len(m.data) < 8 || binary.LittleEndian.Uint64(m.data) == math.MaxUint64 {

@@ -42,8 +42,8 @@ func (p bothEnds) read(limit int, peek bool) (message, unix.Errno) {
 	return readEnd(p).read(limit, peek)
 }
 
-func (p bothEnds) room() (int, unix.Errno)    { return writeEnd(p).room() }
-func (p bothEnds) write(m message) unix.Errno { return writeEnd(p).write(m) }
+func (p bothEnds) room(size int) (int, unix.Errno) { return writeEnd(p).room(size) }
+func (p bothEnds) write(m message) unix.Errno      { return writeEnd(p).write(m) }
 
 func (p bothEnds) reopen() {
 	readEnd(p).reopen()

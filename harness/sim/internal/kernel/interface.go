@@ -120,7 +120,7 @@ func (n netInterface) property(request uint32) (r interfaceRequest) {
 func (t *thread) socketIoctl(s *socket) int64 {
 	switch request := uint32(t.args[1]); request {
 	case unix.SIOCOUTQ:
-		store(t, t.args[2], int32(s.unacknowledged))
+		store(t, t.args[2], int32(s.queued()))
 		return 0
 	case unix.SIOCGIFCONF:
 		return t.listInterfaces()

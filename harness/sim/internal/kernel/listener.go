@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -17,7 +18,7 @@ func (t *thread) listen(s *socket) int64 {
 	switch {
 	case s.datagrams():
 		return failure(unix.EOPNOTSUPP)
-	case s.peer != nil || s.connecting || s.family == unix.AF_UNIX && s.local.path == "":
+	case s.peer != nil || s.dialed || s.family == unix.AF_UNIX && s.local.path == "":
 		return failure(unix.EINVAL)
 	case !s.isIP():
 	case s.local.Port() == 0 && s.bindPort(s.local.AddrPort) != 0, !s.listening && s.inUse():
@@ -32,46 +33,72 @@ func (t *thread) listen(s *socket) int64 {
 // more than it has asked for.
 func (s *socket) crowded() bool { return len(s.backlog) > s.maxBacklog }
 
+// refuses reports whether a socket takes no new connections. A Unix listener that is shut down
+// keeps those in its queue.
+func (s *socket) refuses() bool { return !s.listening || s.ended && !s.isIP() }
+
 // stopListening resets the connections that have not been accepted.
 func (s *socket) stopListening() {
 	for _, waiting := range s.backlog {
-		waiting.abortive = true
+		if waiting.abortive = true; !s.isIP() {
+			waiting.peer.failed = unix.ECONNRESET
+		}
 		waiting.close()
 	}
-	s.listening, s.backlog = false, nil
+	s.listening, s.backlog, s.ended, s.shut = false, nil, false, false
 	s.notify(0)
 }
 
 // dial serves connect for TCP.
 func (t *thread) dial(s *socket, to address) int64 {
-	switch f := t.file(0); {
-	case s.failed != 0:
-		return failure(s.takeError())
+	f := t.file(0)
+	switch {
 	case s.listening || s.peer != nil && !s.dialed:
 		return failure(unix.EISCONN)
 	case s.connecting && f.nonblocking:
 		return failure(unix.EALREADY)
-	case !s.connecting && s.peer == nil:
+	case !s.dialed:
 		if errno := s.aim(to); errno != 0 {
 			return failure(errno)
 		}
-		s.connecting, s.dialed, s.ended, s.shut = true, true, false, false
+		s.connecting, s.dialed, s.ended, s.shut, s.failed = true, true, false, false, 0
 		t.world.Tape.Dialed(s.outgoing())
 		if s.open(time.Second); f.nonblocking {
 			return failure(unix.EINPROGRESS) // as Linux does, even if the peer is on the same machine
 		}
 	}
-	errno := t.retry(t.file(0), 0, unix.SO_SNDTIMEO, func() unix.Errno {
-		if s.connecting {
-			return unix.EAGAIN
-		}
-		s.dialed = false
-		return s.takeError()
-	})
+	errno := t.retry(f, 0, unix.SO_SNDTIMEO, func() unix.Errno { return s.finishDial(f) })
 	if errno == unix.EAGAIN {
 		errno = unix.EINPROGRESS
 	}
 	return t.outcome(0, errno)
+}
+
+// finishDial returns the result of connect, or EAGAIN during the handshake.
+func (s *socket) finishDial(f *file) unix.Errno {
+	switch {
+	case s.connecting:
+		return unix.EAGAIN
+	case s.connected():
+		s.dialed = false
+		return 0
+	case !s.closed:
+		s.renew(f)
+	}
+	return cmp.Or(s.takeError(), unix.ECONNABORTED)
+}
+
+// renew closes a socket that has failed to connect, and gives its file one that can try again.
+// Packets of the old attempt do not reach that one.
+func (s *socket) renew(f *file) *socket {
+	fresh := s.machine.newSocket(s.family, s.kind)
+	fresh.options, fresh.owner, fresh.requested, fresh.keepsPort = s.options, s.owner, s.requested, s.requested.IsValid()
+	fresh.interests, s.interests = s.interests, nil
+	if s.close(); s.requested.IsValid() {
+		_ = fresh.bindPort(s.requested) // or else connect picks a port
+	}
+	f.object = fresh
+	return fresh
 }
 
 // open begins the handshake. A listener whose queue is full ignores that, so it is repeated after a
@@ -138,7 +165,7 @@ func (t *thread) accept(s *socket) int64 {
 	defer f.release()
 	errno := t.retry(f, 0, unix.SO_RCVTIMEO, func() unix.Errno {
 		switch {
-		case !s.listening:
+		case !s.listening, len(s.backlog) == 0 && s.refuses() && !f.nonblocking:
 			return unix.EINVAL
 		case len(s.backlog) == 0:
 			return unix.EAGAIN

@@ -191,7 +191,7 @@ func (o *offerer) wakes() {
 
 // transfers offers the reads and writes of a descriptor.
 func (o *offerer) transfers(fd int, f *file) {
-	const counterSize, atomicWrite = 8, 4096
+	const counterSize = 8
 	switch x := f.object.(type) {
 	case *socket:
 		o.socket(fd, f, x)
@@ -200,7 +200,7 @@ func (o *offerer) transfers(fd int, f *file) {
 			o.drain(o.add(unix.SYS_READ, tracee.Reads, fd), f, x.stream(1, true).data)
 		}
 	case writeEnd:
-		if room, _ := x.room(); room > 0 {
+		if room, _ := x.room(atomicWrite); room > 0 {
 			write := o.add(unix.SYS_WRITE, tracee.Writes, fd)
 			write.Size = atomicWrite
 			o.waking(write, changedEvents)
@@ -249,7 +249,7 @@ func (o *offerer) socket(fd int, f *file, s *socket) {
 			read.Result = int32(failure(unix.EAGAIN))
 		}
 	}
-	if room, _ := s.room(); room > 0 {
+	if room, _ := s.room(unlimited); room > 0 {
 		transfer(max(o.process.offering.write, unix.SYS_WRITE), tracee.Writes).Size = int32(room)
 	}
 }
@@ -257,7 +257,7 @@ func (o *offerer) socket(fd int, f *file, s *socket) {
 // setup offers the calls with which programs begin and end to use a TCP connection.
 func (o *offerer) setup(fd int, f *file, s *socket) {
 	const eventSize, intSize = 12, 4
-	if !s.isIP() || s.datagrams() || s.listening {
+	if !s.isTCP() || s.listening {
 		return
 	}
 	poller := o.process.offering.poller
@@ -282,7 +282,7 @@ func (o *offerer) setup(fd int, f *file, s *socket) {
 	get := o.add(unix.SYS_GETSOCKOPT, tracee.Gives, fd, unix.SOL_SOCKET, unix.SO_ERROR)
 	get.Buffer = 3
 	o.give(get, bytesOf(int32(s.failed)))
-	if s.peer != nil && !s.reset {
+	if s.connected() {
 		o.give(o.add(unix.SYS_GETSOCKNAME, tracee.Gives, fd), s.local.bytes())
 		o.give(o.add(unix.SYS_GETPEERNAME, tracee.Gives, fd), s.remote.bytes())
 	}

@@ -68,6 +68,17 @@ func (t *thread) check(fds []unix.PollFd) (n int) {
 	return n
 }
 
+// checkSets is like check for select, to which a hangup makes a descriptor only readable.
+func (t *thread) checkSets(fds []unix.PollFd) int {
+	n := t.check(fds)
+	for i, p := range fds {
+		if p.Events == unix.POLLOUT && p.Revents == unix.POLLHUP {
+			fds[i].Revents, n = 0, n-1
+		}
+	}
+	return n
+}
+
 func milliseconds(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // maxPolled limits the descriptors of one call. No process has as many.
@@ -114,7 +125,7 @@ func (t *thread) selectCall() int64 {
 			}
 		}
 	}
-	result := t.awaitEvents(d, t.queuesOf(fds), func() int { return t.check(fds) })
+	result := t.awaitEvents(d, t.queuesOf(fds), func() int { return t.checkSets(fds) })
 	if result < 0 {
 		return result
 	}

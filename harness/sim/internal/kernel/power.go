@@ -28,10 +28,12 @@ func (m *Machine) PowerOff() {
 	m.noteUnsynced()
 	for _, s := range m.streams {
 		s.reset = true
+		s.dropUnsent()
 	}
 	m.Kill()
 	for _, s := range m.closing {
 		s.reset = true
+		s.dropUnsent()
 	}
 }
 

@@ -182,7 +182,7 @@ func (m *Machine) describeSockets(family, kind int) string {
 			}
 			text += fmt.Sprintf("%4d: %s %s %02X %08X:%08X 00:00000000 00000000 %5d        0 %d 1 0000000000000000 100 0 0 10 0\n",
 				len(seen), hexAddress(family, s.local.AddrPort), hexAddress(family, s.remote.AddrPort), s.state(),
-				s.unacknowledged, s.size+len(s.backlog), s.owner.Uid, m.inodeAt(p.threads[0].Proc(fmt.Sprint("fd/", fd))))
+				s.queued(), s.size+len(s.backlog), s.owner.Uid, m.inodeAt(p.threads[0].Proc(fmt.Sprint("fd/", fd))))
 			seen = append(seen, s)
 		}
 	}

@@ -101,7 +101,7 @@ func (r *ring) events() (events uint32) {
 
 // A ring can be neither read nor written.
 func (*ring) read(int, bool) (message, unix.Errno) { return message{}, unix.EINVAL }
-func (*ring) room() (int, unix.Errno)              { return 0, unix.EINVAL }
+func (*ring) room(int) (int, unix.Errno)           { return 0, unix.EINVAL }
 func (*ring) write(message) unix.Errno             { return unix.EINVAL }
 
 // close cancels the requests. Those that have reached the disk continue, without a result.

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 
@@ -22,7 +23,8 @@ type socket struct {
 	family, kind  int
 	lite          bool // it is a UDP-Lite socket, which differs only in having its own ports
 	local, remote address
-	name          socketName // of a Unix socket that is bound
+	requested     netip.AddrPort // in bind, if that has succeeded
+	name          socketName     // of a Unix socket that is bound
 	owner         unix.Ucred
 	closed        bool
 	used          bool       // a program has tried to read or write it
@@ -31,13 +33,18 @@ type socket struct {
 
 func (m *Machine) newSocket(family, kind int) *socket {
 	s := &socket{machine: m, family: family, kind: kind, local: address{family: family}}
-	switch family {
-	case unix.AF_INET:
-		s.local.AddrPort = netip.AddrPortFrom(netip.IPv4Unspecified(), 0)
-	case unix.AF_INET6:
-		s.local.AddrPort = netip.AddrPortFrom(netip.IPv6Unspecified(), 0)
+	if s.isIP() {
+		s.local.AddrPort = netip.AddrPortFrom(s.wildcard(), 0)
 	}
 	return s
+}
+
+// wildcard returns the address of an IP socket that is not bound.
+func (s *socket) wildcard() netip.Addr {
+	if s.family == unix.AF_INET6 {
+		return netip.IPv6Unspecified()
+	}
+	return netip.IPv4Unspecified()
 }
 
 const socketFlags = unix.SOCK_CLOEXEC | unix.SOCK_NONBLOCK
@@ -91,6 +98,8 @@ func onSocket(handle func(*thread, *socket) int64) func(*thread) int64 {
 
 func (s *socket) isIP() bool { return s.family == unix.AF_INET || s.family == unix.AF_INET6 }
 
+func (s *socket) isTCP() bool { return s.isIP() && !s.datagrams() }
+
 // datagrams reports whether the socket has no connections.
 func (s *socket) datagrams() bool { return s.kind == unix.SOCK_DGRAM || s.kind == unix.SOCK_RAW }
 
@@ -109,7 +118,9 @@ func (t *thread) bind(s *socket) int64 {
 		return failure(unix.EADDRNOTAVAIL)
 	}
 	errno := s.bindPort(a.AddrPort)
-	s.keepsPort = errno == 0
+	if s.keepsPort = errno == 0; errno == 0 {
+		s.requested = a.AddrPort
+	}
 	return failure(errno)
 }
 
@@ -117,7 +128,7 @@ func (t *thread) connect(s *socket) int64 {
 	to := t.loadAddress(t.args[1], t.args[2])
 	switch {
 	case to.family == unix.AF_UNSPEC && s.datagrams(), s.family == unix.AF_NETLINK:
-		s.remote, s.peer = address{}, nil
+		s.disconnect()
 		return 0
 	case to.family == unix.AF_UNSPEC && s.isIP():
 		return t.refuse("connect to end a connection", unix.EAFNOSUPPORT)
@@ -143,13 +154,36 @@ func (s *socket) aim(to address) unix.Errno {
 	return errno
 }
 
+// disconnect makes a datagram socket forget its peer. A UDP socket also gives up those parts of its
+// own address that the program has not chosen.
+func (s *socket) disconnect() {
+	if s.isIP() {
+		if s.requested.Port() == 0 {
+			s.unbindPort()
+		}
+		s.local = s.inet(netip.AddrPortFrom(cmp.Or(s.requested.Addr(), s.wildcard()), s.requested.Port()))
+	} else if s.peer != nil {
+		s.leavePeer()
+	}
+	s.remote = address{}
+}
+
+// connected reports whether the socket has a peer. TCP has none after a reset, or once both sides
+// have received a FIN.
+func (s *socket) connected() bool {
+	if s.isIP() && s.datagrams() {
+		return s.remote.IsValid()
+	}
+	return s.peer != nil && !s.reset && !(s.finished && s.peer.finished)
+}
+
 func (t *thread) socketName(s *socket) int64 {
 	a := s.local
 	switch {
 	case s.family == unix.AF_NETLINK:
 		a.path = netlinkName
 	case t.nr == unix.SYS_GETSOCKNAME:
-	case s.remote.family == unix.AF_UNSPEC || !s.datagrams() && (s.peer == nil || s.reset):
+	case !s.connected():
 		return failure(unix.ENOTCONN)
 	default:
 		a = s.remote
@@ -166,19 +200,20 @@ func (s *socket) takeError() (errno unix.Errno) {
 
 func (s *socket) events() (events uint32) {
 	switch {
-	case s.listening:
+	case s.listening && s.isIP():
 		return uint32(min(len(s.backlog), unix.POLLIN))
 	case s.connecting:
 		return 0
-	case s.peer == nil && !s.datagrams() || s.ended && s.shut:
-		events = unix.POLLOUT | unix.POLLHUP
-	case s.shut || s.unacknowledged < s.window():
-		events = unix.POLLOUT
+	case s.peer == nil && !s.datagrams() && !s.listening, s.ended && s.shut:
+		events = unix.POLLHUP
+	}
+	if !s.listening && s.writable() || s.shut && s.isTCP() {
+		events |= unix.POLLOUT
 	}
 	if s.ended {
 		events |= unix.POLLIN | unix.POLLRDHUP
 	}
-	if len(s.messages) > 0 {
+	if len(s.messages)+len(s.backlog) > 0 {
 		events |= unix.POLLIN
 	}
 	if s.failed != 0 {
@@ -195,40 +230,48 @@ func (s *socket) unread() int {
 	return s.size
 }
 
+// read returns data before an error on a stream, and an error first otherwise. After a FIN, it
+// reports the end of the stream, and leaves any error to a write.
 func (s *socket) read(limit int, peek bool) (message, unix.Errno) {
 	switch {
+	case s.failed != 0 && s.kind != unix.SOCK_STREAM:
+		return message{}, s.takeError()
 	case len(s.messages) > 0 && s.datagrams():
 		return s.next(limit, peek), 0
 	case len(s.messages) > 0:
 		return s.readConnection(limit, peek), 0
+	case s.datagrams():
+		return message{}, unix.EAGAIN
+	case s.finished:
+		return message{}, 0
+	case s.peer == nil && s.family == unix.AF_UNIX && s.kind == unix.SOCK_STREAM:
+		return message{}, unix.EINVAL
+	case s.listening, s.peer == nil && s.family == unix.AF_UNIX:
+		return message{}, unix.ENOTCONN
 	case s.failed != 0:
 		return message{}, s.takeError()
 	case s.ended:
 		return message{}, 0
-	case s.peer != nil || s.connecting || s.datagrams():
+	case s.peer != nil || s.connecting:
 		return message{}, unix.EAGAIN
-	case s.family == unix.AF_UNIX && s.kind == unix.SOCK_STREAM:
-		return message{}, unix.EINVAL
 	}
 	return message{}, unix.ENOTCONN
 }
 
-func (s *socket) room() (int, unix.Errno) {
-	switch unconnected := s.peer == nil && !s.datagrams(); {
-	case s.failed != 0 && s.isIP():
+func (s *socket) room(size int) (int, unix.Errno) {
+	switch {
+	case s.family == unix.AF_UNIX:
+		return s.unixRoom(size)
+	case s.datagrams():
+		return size, 0
+	case s.failed != 0:
 		return 0, s.takeError()
 	case s.connecting:
 		return 0, unix.EAGAIN
-	case unconnected && s.family == unix.AF_UNIX:
-		return 0, unix.ENOTCONN
-	case unconnected || s.shut:
+	case s.peer == nil || s.shut:
 		return 0, unix.EPIPE
-	case s.unacknowledged >= s.window():
-		return 0, unix.EAGAIN
-	case s.kind != unix.SOCK_STREAM:
-		return unlimited, 0
 	}
-	return s.window() - s.unacknowledged, 0
+	return s.streamRoom(size)
 }
 
 func (s *socket) write(m message) unix.Errno {
@@ -245,41 +288,39 @@ func (s *socket) write(m message) unix.Errno {
 	return 0
 }
 
-// acknowledge notes that the receiver has read some bytes of the socket.
-func (s *socket) acknowledge(n int) {
-	wasFull := s.unacknowledged >= s.window()
-	if s.unacknowledged -= n; wasFull {
-		s.notify(unix.POLLOUT)
+func (t *thread) shutdown(s *socket) int64 {
+	how := t.int(1)
+	if how < unix.SHUT_RD || how > unix.SHUT_RDWR {
+		return failure(unix.EINVAL)
 	}
+	if s.connecting {
+		s.abort(unix.ECONNRESET)
+		s.renew(t.file(0)).failed = unix.ECONNRESET
+		return 0
+	}
+	errno := s.shutdown(how != unix.SHUT_WR, how != unix.SHUT_RD)
+	s.notify(s.events())
+	return failure(errno)
 }
 
-func (t *thread) shutdown(s *socket) int64 {
-	how, result := t.int(1), int64(0)
-	reads, writes := how != unix.SHUT_WR, how != unix.SHUT_RD
+// shutdown ends the reading or the writing of a socket, even if it fails with ENOTCONN.
+func (s *socket) shutdown(reads, writes bool) unix.Errno {
+	connected := s.connected()
 	switch {
-	case how < unix.SHUT_RD || how > unix.SHUT_RDWR:
-		return failure(unix.EINVAL)
-	case s.listening && reads:
-		s.stopListening()
-	case s.listening:
-	case s.datagrams():
-		if s.ended, s.shut = s.ended || reads, s.shut || writes; s.isIP() && !s.remote.IsValid() {
-			result = failure(unix.ENOTCONN)
+	case s.listening && s.isIP():
+		if reads {
+			s.stopListening()
 		}
-	case s.peer == nil && s.family == unix.AF_UNIX:
-	case s.peer == nil || s.reset:
-		return failure(unix.ENOTCONN)
-	case s.family == unix.AF_UNIX:
-		s.ended, s.shut = s.ended || reads, s.shut || writes
-		s.hangUp(reads, writes)
-	default:
-		if writes {
+		return 0
+	case connected && s.isTCP():
+		if s.dialed = false; writes {
 			s.shutWrite()
 		}
-		s.ended = s.ended || reads
+	case connected && s.family == unix.AF_UNIX && !s.datagrams():
+		s.hangUp(reads, writes)
 	}
-	s.notify(s.events())
-	return result
+	s.ended, s.shut = s.ended || reads, s.shut || writes
+	return errnoUnless(connected || !s.isIP(), unix.ENOTCONN)
 }
 
 func (s *socket) close() {

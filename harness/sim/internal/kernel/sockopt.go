@@ -50,20 +50,10 @@ var tcpSendBuffers = []int{64 << 10, 256 << 10, 1 << 20}
 
 // buffers returns the values of SO_SNDBUF and SO_RCVBUF.
 func (s *socket) buffers() (send, receive int) {
-	if s.isIP() && !s.datagrams() {
+	if s.isTCP() {
 		return cmp.Or(s.sendBuffer, s.machine.tcpSendBuffer), cmp.Or(s.receiveBuffer, tcpReceiveBuffer)
 	}
 	return cmp.Or(s.sendBuffer, defaultBuffer), cmp.Or(s.receiveBuffer, defaultBuffer)
-}
-
-// window returns how much the socket may have sent that its peer has not read.
-func (s *socket) window() int {
-	own, _ := s.buffers()
-	if s.peer == nil || !s.isIP() {
-		return own
-	}
-	_, peers := s.peer.buffers()
-	return own + peers
 }
 
 // setting returns the number that an option has been set to, or 0.
@@ -141,7 +131,7 @@ var usualOptions = []usualOption{
 // surelyAccepts reports whether a setting is valid, without the stop that asking the kernel costs.
 func (s *socket) surelyAccepts(set setting) bool {
 	n := decode[int32](set.value)
-	return s.isIP() && !s.datagrams() && len(set.value) == 4 && 0 < n &&
+	return s.isTCP() && len(set.value) == 4 && 0 < n &&
 		slices.ContainsFunc(usualOptions, func(u usualOption) bool { return u.option == set.option && n <= u.largest })
 }
 
@@ -170,6 +160,7 @@ func (s *socket) apply(o option, value []byte) {
 		s.notify(s.events() & unix.POLLOUT)
 	case option{unix.SOL_SOCKET, unix.SO_RCVBUF}:
 		if s.receiveBuffer = max(2*min(n, defaultBuffer), minReceiveBuffer); s.peer != nil {
+			s.peer.deliver()
 			s.peer.notify(s.peer.events() & unix.POLLOUT)
 		}
 	case option{unix.SOL_SOCKET, unix.SO_SNDTIMEO}:
@@ -245,7 +236,6 @@ func (s *socket) askKernel(o option, length int32) ([]byte, unix.Errno) {
 func (s *socket) report(o option) []byte {
 	const segmentSize = 1448
 	send, receive := s.buffers()
-	isTCP := s.isIP() && !s.datagrams()
 	switch {
 	case o == option{unix.SOL_SOCKET, unix.SO_ERROR}:
 		return bytesOf(int32(s.takeError()))
@@ -257,9 +247,9 @@ func (s *socket) report(o option) []byte {
 		return bytesOf(int32(send))
 	case o == option{unix.SOL_SOCKET, unix.SO_RCVBUF}:
 		return bytesOf(int32(receive))
-	case o == option{unix.IPPROTO_TCP, unix.TCP_MAXSEG} && isTCP && s.peer != nil:
+	case o == option{unix.IPPROTO_TCP, unix.TCP_MAXSEG} && s.isTCP() && s.peer != nil:
 		return bytesOf(int32(segmentSize))
-	case o == option{unix.IPPROTO_TCP, unix.TCP_INFO} && isTCP:
+	case o == option{unix.IPPROTO_TCP, unix.TCP_INFO} && s.isTCP():
 		return bytesOf(unix.TCPInfo{
 			State: s.state(), Snd_mss: segmentSize, Rcv_mss: segmentSize, Unacked: uint32(len(s.backlog)), Sacked: uint32(s.maxBacklog),
 		})
@@ -274,12 +264,18 @@ func (s *socket) state() uint8 {
 		return unix.BPF_TCP_LISTEN
 	case s.connecting:
 		return unix.BPF_TCP_SYN_SENT
-	case !s.remote.IsValid() || s.reset || s.shut && s.ended:
+	case !s.connected():
 		return unix.BPF_TCP_CLOSE
-	case s.shut:
-		return unix.BPF_TCP_FIN_WAIT2
-	case s.ended:
+	case s.datagrams(), !s.shut && !s.finished:
+		return unix.BPF_TCP_ESTABLISHED
+	case !s.shut:
 		return unix.BPF_TCP_CLOSE_WAIT
+	case s.finished && s.shutFirst:
+		return unix.BPF_TCP_CLOSING
+	case s.finished:
+		return unix.BPF_TCP_LAST_ACK
+	case s.peer.finished:
+		return unix.BPF_TCP_FIN_WAIT2
 	}
-	return unix.BPF_TCP_ESTABLISHED
+	return unix.BPF_TCP_FIN_WAIT1
 }

@@ -3,8 +3,6 @@
 package kernel
 
 import (
-	"slices"
-
 	"golang.org/x/sys/unix"
 
 	"rift/harness/sim/internal/tracee"
@@ -103,7 +101,7 @@ func (t *thread) joinPipes(in, out *file, limit int, flags uint64) int64 {
 			}
 		}
 	}
-	room, _ := to.room()
+	room, _ := to.room(unlimited)
 	m := from.stream(min(limit, room), true)
 	if t.nr == unix.SYS_SPLICE {
 		from.read(len(m.data), false)
@@ -122,10 +120,7 @@ func (t *thread) drainPipe(in *file, limit int, flags uint64) int64 {
 		m, _ := from.read(limit, false)
 		t.Store(buffer, m.data)
 		n := t.transferAt(2, unix.SYS_WRITE, unix.SYS_PWRITE64, tracee.Span{Addr: buffer, Len: uint64(len(m.data))})
-		if m.data = m.data[max(n, 0):]; len(m.data) > 0 {
-			from.messages, from.size = slices.Insert(from.messages, 0, m), from.size+len(m.data)
-			from.notify(unix.POLLIN)
-		}
+		from.putBack(m.data[max(n, 0):])
 		return n
 	})
 }
@@ -136,7 +131,7 @@ func (t *thread) fillPipe(out *file, limit int, flags uint64) int64 {
 	if errno := t.awaitPipe(out, flags); errno != 0 {
 		return t.outcome(0, errno)
 	}
-	room, _ := to.room()
+	room, _ := to.room(unlimited)
 	return t.withBuffer(func(buffer uint64) int64 {
 		n := t.transferAt(0, unix.SYS_READ, unix.SYS_PREAD64, tracee.Span{Addr: buffer, Len: uint64(min(limit, room))})
 		if n > 0 && !t.dead {

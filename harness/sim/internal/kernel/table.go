@@ -151,14 +151,16 @@ func descriptorCalls() []call {
 		simulate("read readv pread64 preadv preadv2 recvfrom recvmsg", (*thread).receive).
 			except("`MSG_OOB` is refused, the error queue is always empty, and `MSG_WAITALL` has no effect with `MSG_PEEK`."),
 		simulate("write writev pwrite64 pwritev pwritev2 sendto sendmsg", (*thread).transmit).reporting(writing).
-			except("`MSG_OOB`, `MSG_FASTOPEN`, and `MSG_MORE` for datagrams, are refused. `IP_PKTINFO` does not set the source address."),
+			except("`MSG_OOB`, `MSG_FASTOPEN`, and `MSG_MORE` for datagrams, are refused. `IP_PKTINFO` does not set the source address. " +
+				"A socket's buffers count only data, so they hold more small writes, and any read makes room."),
 		simulate("sendfile", (*thread).sendfile),
 		simulate("poll ppoll", (*thread).pollCall),
 		simulate("select pselect6", (*thread).selectCall).except("It reports `EBADF` for any closed descriptor, while Linux ignores very high ones."),
 		simulate("epoll_create epoll_create1", (*thread).epollCreate).opening(),
 		simulate("epoll_ctl", (*thread).epollControl).except("`EPOLLEXCLUSIVE` wakes all waiters."),
 		simulate("epoll_wait epoll_pwait epoll_pwait2", (*thread).epollWait).waiting().
-			except("In a Go program, the runtime's waits of 2 ms or more last 1 ms longer, since it rounds them down."),
+			except("In a Go program, the runtime's waits of 2 ms or more last 1 ms longer, since it rounds them down. " +
+				"`EPOLLET` may repeat an event at other times than on Linux, but misses no new one."),
 		simulate("pipe pipe2", (*thread).pipe).opening().except("Packet mode (`O_DIRECT`) is refused."),
 		simulate("eventfd eventfd2", (*thread).eventfd).opening().except("A write that would overflow the counter fails instead of waiting."),
 		simulate("readlink readlinkat", (*thread).readlink).except("`/proc/PID` is a symbolic link."),
@@ -177,11 +179,16 @@ func socketCalls() []call {
 		simulate("bind", onSocket((*thread).bind)).except("A port that `connect` has picked is free as soon as its socket is closed."),
 		simulate("listen", onSocket((*thread).listen)),
 		simulate("connect", onSocket((*thread).connect)).
-			except("A lost packet is sent again for ever, at least every 2 s. So a connection times out only with `SO_KEEPALIVE` or `TCP_USER_TIMEOUT`."),
+			except("A lost packet is sent again for ever, at least every 2 s. So a connection times out only with `SO_KEEPALIVE` or `TCP_USER_TIMEOUT`. " +
+				"Ending a TCP connection with `AF_UNSPEC` is refused."),
 		simulate("accept accept4", onSocket((*thread).accept)).opening(),
-		simulate("shutdown", onSocket((*thread).shutdown)),
+		simulate("shutdown", onSocket((*thread).shutdown)).
+			except("If a TCP socket is shut down in both directions while its receive buffer is full, the reset comes with its next read or " +
+				"its close. `connect` undoes a shutdown of an unconnected TCP socket."),
 		simulate("getsockname getpeername", onSocket((*thread).socketName)),
-		simulate("getsockopt", onSocket((*thread).getsockopt)).except("`TCP_INFO` has only the state, the segment size and the length of a listener's queue."),
+		simulate("getsockopt", onSocket((*thread).getsockopt)).
+			except("`TCP_INFO` has only the state, the segment size and the length of a listener's queue. Acknowledgments take no time, " +
+				"so the state and `SIOCOUTQ` change as soon as a segment arrives."),
 		simulate("setsockopt", onSocket((*thread).setsockopt)).
 			except("Options that only tune speed, such as `TCP_NODELAY`, `TCP_CORK`, `TCP_DEFER_ACCEPT` and `SO_RCVLOWAT`, have no effect, and " +
 				"`close` does not wait with `SO_LINGER`. Timestamps, filters, zero-copy and UDP segmentation are refused."),

@@ -230,7 +230,7 @@ func (y masterSide) read(limit int, _ bool) (message, unix.Errno) {
 	return message{}, unix.EAGAIN
 }
 
-func (y masterSide) room() (int, unix.Errno) {
+func (y masterSide) room(int) (int, unix.Errno) {
 	return terminalRoom - y.input.size, errnoUnless(y.input.size < terminalRoom, unix.EAGAIN)
 }
 
@@ -277,7 +277,7 @@ func (y slaveSide) read(limit int, _ bool) (message, unix.Errno) {
 	return m, errno
 }
 
-func (y slaveSide) room() (int, unix.Errno) {
+func (y slaveSide) room(int) (int, unix.Errno) {
 	if y.masters == 0 {
 		return 0, unix.EIO
 	}

@@ -17,8 +17,8 @@ type reader interface {
 
 // A writer is an object that can be written.
 type writer interface {
-	// room returns how much the next write may have, or EAGAIN.
-	room() (int, unix.Errno)
+	// room returns how much the object takes now of a write of some size, or EAGAIN.
+	room(size int) (int, unix.Errno)
 	// write takes over the message, unless it fails.
 	write(m message) unix.Errno
 }
@@ -205,29 +205,49 @@ func (t *thread) admit(o object, x transfer) int64 {
 }
 
 func (t *thread) readObject(f *file, o reader) int64 {
-	x, n := t.transfer(), 0
-	s, isSocket := o.(*socket)
-	if result := t.admit(f.object, x); result != 0 || isSocket && x.size == 0 && (t.nr == unix.SYS_READ || t.nr == unix.SYS_READV) {
+	x := t.transfer()
+	if result := t.admit(f.object, x); result != 0 {
 		return result
 	}
-	for {
-		var m message
-		errno := t.retry(f, x.flags, unix.SO_RCVTIMEO, func() (errno unix.Errno) {
-			m, errno = t.readFrom(o, x.size, x.flags&unix.MSG_PEEK != 0)
-			return errno
-		})
-		if errno == 0 {
+	if s, ok := o.(*socket); ok {
+		return t.readSocket(f, s, x)
+	}
+	var m message
+	errno := t.retry(f, x.flags, 0, func() (errno unix.Errno) {
+		m, errno = o.read(x.size, false)
+		return errno
+	})
+	if errno == 0 {
+		errno = t.scatter(&x, m.data)
+	}
+	if errno != 0 {
+		return t.outcome(0, errno)
+	}
+	return int64(len(m.data))
+}
+
+func (t *thread) readSocket(f *file, s *socket, x transfer) int64 {
+	if x.size == 0 && (t.nr == unix.SYS_READ || t.nr == unix.SYS_READV) {
+		return 0
+	}
+	waitsForAll := x.flags&(unix.MSG_WAITALL|unix.MSG_PEEK) == unix.MSG_WAITALL && s.kind == unix.SOCK_STREAM
+	var sender address
+	for n := 0; ; {
+		m, errno := t.nextMessage(f, s, x, n > 0)
+		if discards := s.isTCP() && x.flags&unix.MSG_TRUNC != 0; errno == 0 && !discards {
 			errno = t.scatter(&x, m.data)
 		}
 		if errno != 0 {
-			m.release()
-			return t.outcome(n, errno)
+			if m.release(); n == 0 || t.dead {
+				return t.outcome(n, errno)
+			}
+		}
+		if n > 0 && (errno != 0 || len(m.data) == 0) {
+			m = message{address: sender}
 		}
 		x.advance(len(m.data))
-		if n += len(m.data); !isSocket {
-			return int64(n)
-		}
-		if x.flags&(unix.MSG_WAITALL|unix.MSG_PEEK) == unix.MSG_WAITALL && s.kind == unix.SOCK_STREAM && len(m.data) > 0 && x.size > 0 && m.files == nil {
+		if n += len(m.data); waitsForAll && len(m.data) > 0 && x.size > 0 && m.files == nil {
+			sender = m.address
 			continue
 		}
 		t.describe(s, x, m)
@@ -236,6 +256,25 @@ func (t *thread) readObject(f *file, o reader) int64 {
 		}
 		return int64(n)
 	}
+}
+
+// nextMessage waits for the next part of a read from a socket. If the call has begun to return
+// data, TCP keeps an error for the next one.
+func (t *thread) nextMessage(f *file, s *socket, x transfer, begun bool) (m message, _ unix.Errno) {
+	blocks := !f.nonblocking && x.flags&unix.MSG_DONTWAIT == 0
+	errno := t.retry(f, x.flags, unix.SO_RCVTIMEO, func() (errno unix.Errno) {
+		if begun && s.isTCP() && s.size == 0 && s.failed != 0 {
+			return 0
+		}
+		if m, errno = t.readFrom(s, x.size, x.flags&unix.MSG_PEEK != 0); errno == unix.EAGAIN && s.ended && blocks {
+			return 0 // a datagram socket reports its shutdown only to a call that would wait
+		}
+		return errno
+	})
+	if errno == unix.EAGAIN && blocks && x.size == 0 && s.isTCP() {
+		return m, 0 // an empty read succeeds when its time is up
+	}
+	return m, errno
 }
 
 // transmit serves the calls that write.
@@ -258,7 +297,8 @@ func (t *thread) writeObject(f *file, o writer) int64 {
 	}
 	m := message{address: t.loadAddress(x.header.Name, x.header.NameLen)}
 	defer func() { m.release() }()
-	if s, ok := o.(*socket); ok {
+	s, isSocket := o.(*socket)
+	if isSocket {
 		if errno := t.annotate(&m, s, x.header); errno != 0 {
 			return failure(errno)
 		}
@@ -266,7 +306,10 @@ func (t *thread) writeObject(f *file, o writer) int64 {
 	for {
 		room := 0
 		errno := t.retry(f, x.flags, unix.SO_SNDTIMEO, func() (errno unix.Errno) {
-			room, errno = o.room()
+			if n > 0 && isSocket && s.isTCP() && s.failed != 0 {
+				return s.failed // the next call reports it
+			}
+			room, errno = o.room(x.size)
 			return errno
 		})
 		if room = min(room, x.size); errno == 0 {
@@ -275,7 +318,7 @@ func (t *thread) writeObject(f *file, o writer) int64 {
 		if errno == 0 {
 			errno = t.writeTo(o, m)
 		}
-		if errno == unix.EPIPE && x.flags&unix.MSG_NOSIGNAL == 0 {
+		if errno == unix.EPIPE && x.flags&unix.MSG_NOSIGNAL == 0 && (!isSocket || s.kind == unix.SOCK_STREAM && n == 0) {
 			t.breakPipe()
 		}
 		if errno != 0 {

@@ -82,8 +82,13 @@ func (t *thread) connectNamed(s *socket, to address) unix.Errno {
 	case errno != 0:
 		return errno
 	case s.datagrams():
+		if s.peer != nil && s.peer != found {
+			s.leavePeer()
+		}
 		s.peer, s.remote = found, found.local
 		return 0
+	case found.refuses():
+		return unix.ECONNREFUSED
 	case s.peer != nil:
 		return unix.EISCONN
 	case s.listening:
@@ -93,17 +98,49 @@ func (t *thread) connectNamed(s *socket, to address) unix.Errno {
 	if t.file(0).nonblocking {
 		limit = 0
 	}
-	switch errno := t.await(t.deadline(limit), func() bool { return !found.listening || !found.crowded() }, &found.queue); {
+	switch errno := t.await(t.deadline(limit), func() bool { return found.refuses() || !found.crowded() }, &found.queue); {
 	case errno == unix.ETIMEDOUT:
 		return unix.EAGAIN
 	case errno != 0:
 		return errno
-	case !found.listening:
+	case found.refuses():
 		return unix.ECONNREFUSED
 	}
 	s.remote = found.local
 	s.establish(found)
 	return 0
+}
+
+// leavePeer ends the association of a datagram socket, and drops what it has not read. If that was
+// anything, a peer that is connected to it gets an error.
+func (s *socket) leavePeer() {
+	p, lost := s.peer, len(s.messages) > 0
+	s.peer = nil
+	if s.discard(); lost && p.peer == s {
+		p.failed = unix.ECONNRESET
+		p.notify(unix.POLLERR)
+	}
+}
+
+// unixRoom is room for a Unix socket.
+func (s *socket) unixRoom(size int) (int, unix.Errno) {
+	const reserved = 32 // bytes of the send buffer that no message can use
+	stream := s.kind == unix.SOCK_STREAM
+	switch {
+	case s.failed != 0 && s.kind == unix.SOCK_SEQPACKET:
+		return 0, s.takeError()
+	case s.peer == nil && !s.datagrams():
+		return 0, unix.ENOTCONN
+	case !stream && size > s.window()-reserved:
+		return 0, unix.EMSGSIZE
+	case s.failed != 0 && !stream:
+		return 0, s.takeError()
+	case s.shut, !s.datagrams() && s.peer.ended:
+		return 0, unix.EPIPE
+	case stream:
+		return s.streamRoom(size)
+	}
+	return size, errnoUnless(s.unacknowledged < s.window(), unix.EAGAIN)
 }
 
 // sendNamed sends a datagram. Its sender is charged for it until it is read.
@@ -117,12 +154,13 @@ func (s *socket) sendNamed(m message) (errno unix.Errno) {
 		return errno
 	case to == nil:
 		return unix.ENOTCONN
-	case len(m.data) > s.window():
-		return unix.EMSGSIZE
-	case to.closed:
-		return unix.ECONNREFUSED
 	case to.peer != nil && to.peer != s:
 		return unix.EPERM
+	case to.closed:
+		s.disconnect()
+		return unix.ECONNREFUSED
+	case to.ended:
+		return unix.EPIPE
 	}
 	if m.address, m.sender = s.local, s; s.local.path == "" {
 		m.address = address{}

@@ -45,6 +45,30 @@ def streams():
 
 
 @group
+def reset_after_close():
+    near, far = connected()
+    far.close()
+    select.select([near], [], [])
+    near.send(b"x")
+    (hangup := select.poll()).register(near, 0)
+    hangup.poll()
+    yield near.recv(1), attempt(near.send, b"x"), near.recv(1)
+
+
+@group
+def reset_during_a_call():
+    """A call that has moved some data returns that, and leaves the error to the next one."""
+    near, far = connected()
+    threading.Thread(target=lambda: (far.recv(1), far.close())).start()
+    yield 0 < near.send(bytes(32 << 20)) < 32 << 20, attempt(near.send, b"x"), attempt(near.send, b"x")
+    near, far = connected()
+    far.send(b"part"), near.send(b"unread")
+    select.select([near], [], []), select.select([far], [], [])
+    far.close()
+    yield near.recv(9, socket.MSG_WAITALL), attempt(near.recv, 1), near.recv(1)
+
+
+@group
 def backpressure():
     near, far = connected()
     data = bytes(range(256)) * (1 << 15)
