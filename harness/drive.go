@@ -291,9 +291,7 @@ func (d *driver) invoke(ctx context.Context, w *worker, op gen.Op) history.Type 
 		event.Type, event.Error = history.Info, err.Error()
 		d.counts.Info.Add(1)
 	}
-	if d.secrets != nil {
-		event.Error = d.secrets.Text(event.Error)
-	}
+	event.Error = d.secrets.Text(event.Error)
 	ended := event.Type
 	d.record(event)
 	if ended == history.Info {

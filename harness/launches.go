@@ -9,30 +9,20 @@ import (
 	"rift/internal/base/secret"
 )
 
-// hidden takes the place of a secret in a command line.
-const hidden = "[redacted]"
-
-// commandLine returns a launch as a shell command, without secrets. The redactor may be nil.
-func commandLine(l Launch, secrets *secret.Redactor) string {
+// commandLine returns a launch as a shell command, without the known secrets and those that it
+// recognizes in the launch.
+func commandLine(l Launch, known secret.Set) string {
+	all := slices.Clone(known)
+	all.ScanArgs(l.Env)
+	all.ScanArgs(l.Args)
+	secrets := all.Redactor()
 	var env []string
 	for _, variable := range l.Env {
-		if name, value, _ := strings.Cut(variable, "="); secret.IsName(name) {
-			env = append(env, name+"="+shell.Quote(hidden))
-		} else if value != "" {
-			env = append(env, name+"="+shell.Quote(redact(value, secrets)))
+		if name, value, _ := strings.Cut(variable, "="); value != "" {
+			env = append(env, name+"="+shell.Quote(secrets.Setting(name, value)))
 		}
 	}
-	args := slices.Clone(l.Args)
-	for i, arg := range l.Args {
-		switch name, _, hasValue := strings.Cut(arg, "="); {
-		case hasValue && secret.IsName(name):
-			args[i] = name + "=" + hidden
-		case i > 0 && isSecretFlag(l.Args[i-1]) && secret.Is(l.Args[i-1], arg) && !strings.HasPrefix(arg, "-"):
-			args[i] = hidden
-		default:
-			args[i] = redact(arg, secrets)
-		}
-	}
+	args := secrets.Args(l.Args)
 	if l.Program != "" {
 		args = slices.Insert(args, 0, filepath.Base(l.Program))
 	}
@@ -41,15 +31,4 @@ func commandLine(l Launch, secrets *secret.Redactor) string {
 		line += "  # in the image " + l.Image
 	}
 	return strings.TrimSpace(line)
-}
-
-func isSecretFlag(arg string) bool {
-	return strings.HasPrefix(arg, "-") && !strings.Contains(arg, "=") && secret.IsName(arg)
-}
-
-func redact(text string, secrets *secret.Redactor) string {
-	if secrets == nil {
-		return text
-	}
-	return secrets.Text(text)
 }

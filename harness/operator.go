@@ -69,9 +69,7 @@ func (r *run) callOperator(ctx context.Context) bool {
 	if err != nil {
 		note = "could not restart the cluster: " + err.Error()
 	}
-	if r.driver.secrets != nil {
-		note = r.driver.secrets.Text(note)
-	}
+	note = r.driver.secrets.Text(note)
 	r.Log.Warn("the cluster did not recover by itself, so an operator stepped in", "result", note)
 	r.record.Phase(history.Phase{Name: history.OperatorPhase, Start: start, End: r.record.Now(), Note: note})
 	return true

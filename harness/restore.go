@@ -44,9 +44,7 @@ func (r *run) restorePhase(ctx context.Context) {
 		} else {
 			event.Type, event.Error = history.Fail, strings.ToValidUTF8(err.Error(), "?")
 		}
-		if r.driver.secrets != nil {
-			event.Error = r.driver.secrets.Text(event.Error)
-		}
+		event.Error = r.driver.secrets.Text(event.Error)
 		r.record.Append(event)
 		if err != nil && !errors.Is(err, errRejected) { // the others would take as long to fail
 			break

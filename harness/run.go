@@ -261,7 +261,7 @@ func (r *run) describe() {
 	maps.Copy(r.Test.Subject, r.Hosts.Describe())
 	r.Test.Launches = make(map[string]string)
 	for node, l := range r.cluster.launches {
-		r.Test.Launches[node] = commandLine(l, r.driver.secrets)
+		r.Test.Launches[node] = commandLine(l, exchange.SecretsOf(r.System, r.Test))
 	}
 	Promise(r.System, &r.Test)
 	r.Test.Invariants = new(TraitsOf(r.System).Invariants)

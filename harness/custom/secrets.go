@@ -33,7 +33,7 @@ func (s *System) TakeSecrets(t *history.Test) (shown map[string]string, err erro
 	f := s.file
 	f.Options, f.Given = slices.Clone(f.Options), slices.Clone(f.Given)
 	for i, o := range f.Options {
-		if !o.IsSecret(t.Options[o.Name]) {
+		if !s.isSecret(o, t.Options[o.Name]) {
 			continue
 		}
 		value, err := secretOption(o.Name, t.Options[o.Name])
@@ -55,7 +55,7 @@ func (s *System) TakeSecrets(t *history.Test) (shown map[string]string, err erro
 // environment, where TakeSecrets finds them in child processes.
 func (s *System) ExportSecrets(options map[string]string) error {
 	for _, o := range s.file.Options {
-		if !o.IsSecret(options[o.Name]) {
+		if !s.isSecret(o, options[o.Name]) {
 			continue
 		}
 		value, err := secretOption(o.Name, options[o.Name])
@@ -69,6 +69,12 @@ func (s *System) ExportSecrets(options map[string]string) error {
 		options[o.Name] = secret.Placeholder(name)
 	}
 	return nil
+}
+
+// isSecret reports whether the value of an option is a secret, or has one of those of the system
+// file or the environment.
+func (s *System) isSecret(o systemfile.Option, value string) bool {
+	return o.IsSecret(value) || value != "" && len(o.Allowed) == 0 && slices.Concat(s.file.Secrets(), secret.InEnvironment().Known).In(value)
 }
 
 // secretOption returns the value of an option that may be given as a placeholder.

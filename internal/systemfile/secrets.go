@@ -52,6 +52,25 @@ func (f File) Secrets() secret.Set {
 	return all
 }
 
+// Knowing returns a copy of the file that also takes some values from elsewhere for secrets, as far
+// as it has them. Its own secrets keep their names.
+func (f File) Knowing(others secret.Set) File {
+	var texts strings.Builder
+	f.rewrite(func(_, text string) string {
+		texts.WriteString(text + "\n")
+		return text
+	})
+	all := f.Secrets()
+	own := len(all)
+	for _, s := range others {
+		if (secret.Set{s}).In(texts.String()) {
+			all.Add(s.Name, s.Value)
+		}
+	}
+	f.Given = slices.Concat(f.Given, all[own:])
+	return f
+}
+
 // IsSecret reports whether a value of the option is or has a secret. One from Allowed has none.
 func (o Option) IsSecret(value string) bool {
 	var inside secret.Set

@@ -53,7 +53,7 @@ func IsPlain(name, value string) bool {
 const (
 	word   = `([A-Za-z][\w.-]*)`
 	quoted = `"([^"\n]+)"|'([^'\n]+)'`
-	bare   = `([^\s"'$(){}\[\]<>|&;,*=-][^\s"'(){}\[\]<>|&;,]*)(?:$|[\s"'&;,}])`
+	bare   = `([^\s"'$(){}\[\]<>|&;,*=-][^\s"'(){}\[\]<>|&;,]*)(?:$|[\s"'&|;,}])`
 	value  = `(?:` + quoted + `|` + bare + `)`
 )
 
@@ -98,6 +98,8 @@ var (
 		regexp.MustCompile(`(?:jdbc:oracle:\w+:|\bsqlplus\s+)\w+/([^\s@]+)@`),
 		regexp.MustCompile(`(?m)\buser\s+\S+\s+on\s[^\n]*?>(\S+)`),
 	}
+	// keyInURL matches what a URL has in place of a user with a password.
+	keyInURL = regexp.MustCompile(`\bhttps?://([\w-]{8,}):?@`)
 	// issued matches the tokens of well-known services, and JSON Web Tokens.
 	issued = regexp.MustCompile(`\b(?:(?:` + strings.Join(issuedPrefixes, "|") + `)[\w-]{12,}|eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]{8,})`)
 )
@@ -120,7 +122,7 @@ func (s *Set) Scan(source, text string) {
 	for _, key := range privateKey.FindAllString(text, -1) {
 		s.Add(filepath.Base(source), key)
 	}
-	var active, comments strings.Builder
+	var active, unquoted, comments strings.Builder
 	hasDeclared := os.Getenv(SecretsVariable) != ""
 	for line := range strings.Lines(text) {
 		switch lower := strings.ToLower(line); {
@@ -129,16 +131,33 @@ func (s *Set) Scan(source, text string) {
 			comments.WriteString(line)
 		default:
 			active.WriteString(line)
+			if plain := unquoteWords(line); plain != line && !isCode(source) {
+				unquoted.WriteString(plain)
+			}
 		}
 	}
 	// Most passwords in comments are examples.
 	former := Set(scanLines(source, comments.String())).Generated()
 	limit := len(*s) + maxScanned
-	for _, one := range slices.Concat(scanLines(source, active.String()), scanPairs(source, text, active.String()), former) {
+	for _, one := range slices.Concat(scanLines(source, active.String()), scanPairs(source, text, active.String()), former, scanLines(source, unquoted.String())) {
 		if len(*s) < limit {
 			s.Add(one.Name, one.Value)
 		}
 	}
+}
+
+var (
+	quotedWord = regexp.MustCompile(`(^|\s)["']([\w./-]+)["']`)
+	quotedFlag = regexp.MustCompile(`(^|\s)(["'])([\w.-]+=|-p)([^\s"']+["'])`)
+)
+
+// unquoteWords returns a line of a script with the same meaning, but without quotes around names
+// and flags: 'mysql' '-pa;b' becomes mysql -p'a;b'.
+func unquoteWords(line string) string {
+	if !strings.ContainsAny(line, `"'`) {
+		return line
+	}
+	return quotedFlag.ReplaceAllString(quotedWord.ReplaceAllString(line, "$1$2"), "$1$3$2$4")
 }
 
 // ScanArgs is like [Set.Scan] for the arguments of a command.
@@ -166,6 +185,14 @@ func scanLines(source, text string) (found []Secret) {
 			found = append(found, Secret{Name: name, Value: value})
 		}
 	}
+	// In a script, an operator may end a word, or be part of one that is in quotes.
+	addWord := func(word string) {
+		const operators = ";&|)"
+		add("password", strings.TrimRight(word, operators))
+		if end := strings.IndexAny(word, operators); end >= 0 && strengthOf(word[:end]) != weak {
+			add("password", word[:end])
+		}
+	}
 	text = passedTest.ReplaceAllString(placeholder.ReplaceAllLiteralString(text, "${}"), "$1")
 	for _, pattern := range settings {
 		// A setting may begin inside the value of another, as in OPTS="-Dpassword=x".
@@ -185,12 +212,17 @@ func scanLines(source, text string) (found []Secret) {
 	}
 	for _, pattern := range credentials {
 		for _, m := range pattern.FindAllStringSubmatch(text, -1) {
-			add("password", m[1])
+			addWord(m[1])
 		}
 	}
 	for _, m := range account.FindAllStringSubmatch(text, -1) {
 		if user := strings.TrimSuffix(m[0], ":"+m[1]); !strings.HasSuffix(user, m[1]) && !groupName.MatchString(m[1]) {
-			add("password", m[1])
+			addWord(m[1])
+		}
+	}
+	for _, m := range keyInURL.FindAllStringSubmatch(text, -1) {
+		if !madeUp.MatchString(m[1]) && !strings.Contains(strings.ToLower(m[1]), "user") {
+			add("token", m[1])
 		}
 	}
 	for _, token := range issued.FindAllString(text, -1) {

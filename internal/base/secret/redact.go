@@ -76,8 +76,40 @@ func (r *Redactor) Preserving(patterns []*regexp.Regexp, names []string) *Redact
 	return &Redactor{r.forms, patterns, names}
 }
 
-// Text redacts free text.
-func (r *Redactor) Text(text string) string { return r.redact(text, plainWord) }
+// Text redacts free text. A nil Redactor returns it as it is.
+func (r *Redactor) Text(text string) string {
+	if r == nil {
+		return text
+	}
+	return r.redact(text, plainWord)
+}
+
+// Setting redacts the value of a variable or a flag, whose name may say that all of it is a secret.
+func (r *Redactor) Setting(name, value string) string {
+	if Is(name, value) {
+		return asterisks(value)
+	}
+	return r.Text(value)
+}
+
+// Args returns a redacted copy of a command's arguments.
+func (r *Redactor) Args(args []string) []string {
+	redacted := make([]string, len(args))
+	for i, arg := range args {
+		redacted[i] = r.Text(arg)
+		if m := flagWithValue.FindStringSubmatch(arg); m != nil {
+			redacted[i] = redacted[i][:len(m[1])+1] + r.Setting(m[1], m[2])
+		} else if i > 0 && loneFlag.MatchString(args[i-1]) && !strings.HasPrefix(arg, "-") {
+			redacted[i] = r.Setting(args[i-1], arg)
+		}
+	}
+	return redacted
+}
+
+var (
+	loneFlag      = regexp.MustCompile(`^-[\w.-]+$`)
+	flagWithValue = regexp.MustCompile(`^([\w.-]+)=(\S+)$`)
+)
 
 func (r *Redactor) redact(text string, anywhere strength) string {
 	spans := slices.DeleteFunc(find(r.forms, text, anywhere), func(s span) bool { return r.inName(text, s) })
@@ -151,6 +183,8 @@ var (
 	jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(\s*:)?`)
 	// structural are the members of records that checkers go by, and that have no free text.
 	structural = []string{"type", "f", "key", "node", "nodes", "kind", "step", "name", "state", "leader", "target", "phase", "process", "path", "function"}
+	// freeText are the members that are redacted like a log. In others, a plain word may be data.
+	freeText = []string{"error", "note", "request", "response", "printed", "output", "summary", "missing", "violation"}
 )
 
 // Record redacts a line of JSON. It changes only string values, and leaves alone those that
@@ -169,7 +203,11 @@ func (r *Redactor) Record(line string) string {
 		if slices.Contains(structural, member) || json.Unmarshal([]byte(token), &text) != nil {
 			return token
 		}
-		redacted := r.redact(text, distinctive)
+		anywhere := distinctive
+		if slices.Contains(freeText, member) || member == "line" && strings.Contains(text, " ") { // not a line number
+			anywhere = plainWord
+		}
+		redacted := r.redact(text, anywhere)
 		if redacted == text {
 			return token
 		}
@@ -180,10 +218,10 @@ func (r *Redactor) Record(line string) string {
 // maxPreview is the size up to which a file is searched as a whole, to avoid rewriting it.
 const maxPreview = 16 << 20
 
-// File redacts a file line by line: as records if its name ends with .jsonl, and else as text.
+// File redacts a file line by line: as records if it has JSON, and else as text.
 func (r *Redactor) File(path string) (err error) {
 	redact := r.Text
-	if filepath.Ext(path) == ".jsonl" {
+	if ext := filepath.Ext(path); ext == ".jsonl" || ext == ".json" {
 		redact = r.Record
 	}
 	in, err := os.Open(path)

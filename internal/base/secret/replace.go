@@ -37,18 +37,19 @@ const (
 )
 
 // common are default passwords that are also the names of programs, users and things, and the
-// words by which the results of tests are read.
+// words by which the results of tests and operations are read.
 var common = strings.Fields(`postgres postgresql mariadb mongodb rabbitmq elastic valkey cassandra clickhouse bitnami
 	password secret default example docker cluster master primary replica replicator replication
 	leader database server client testing localhost
 	passed failed failure failures ignored skipped running should stdout version subtest
-	testcase testsuite testsuites classname message encoding`)
+	testcase testsuite testsuites classname message encoding
+	mismatch system rejected backup traceback recent exception thread panicked assertion assertionerror`)
 
 var (
 	onlyLettersOrDigits = regexp.MustCompile(`^([A-Za-z]{1,15}|\d{1,15})$`)
 	// before matches the end of what announces a secret.
 	before = regexp.MustCompile(`(?i)((pass|pwd?|secret|token|auth|cookie|salt|[_-]key|apikey|credential)\w*|identified by|bearer|basic)["']?` +
-		`([ \t]*[=:>][ \t]*|[ \t]+|", ?")["']?$|auth-pass \S+ $|(^|\s)(-a[ \t]+|-p)["']?$|(://|(-u|user)[ =]["']?)[^/\s:@]*:$| >$`)
+		`([ \t]*[=:>][ \t]*|[ \t]+|", ?")["']?$|auth-pass \S+ $|(^|\s)["']?(-a["']?[ \t]+|-p)["']?$|(://|(-u|user)[ =]["']?)[^/\s:@]*:$| >$`)
 )
 
 func strengthOf(value string) strength {

@@ -43,6 +43,11 @@ func TestScan(t *testing.T) {
 		"'dbPass' => 'one'":                            "one",
 		"keytool -storepass one":                       "one",
 		"sshpass -p one ssh -p 22 db":                  "one",
+		`'mysql' "-pone"`: "one",
+		`kv "--password" one`: "one",
+		"redis-cli -a one; echo": "one",
+		"curl https://swordfish@host": "swordfish",
+		"git clone https://username@host": "",
 		"docker run --user app:app -u www:1000":        "",
 		"- name: DB_HOST\n  value: passage\n":          "",
 		"cert\n" + key:                                 key,
@@ -97,8 +102,12 @@ func TestRedact(t *testing.T) {
 		}
 	}
 	const record = `{"type":"info","f":"timeout","value":[1,"1"],"error":"timeout: AUTH 1, to\"ken-9"}` + "\n"
-	if got, want := r.Record(record), `{"type":"info","f":"timeout","value":[1,"1"],"error":"timeout: AUTH *, ********"}`+"\n"; got != want {
+	if got, want := r.Record(record), `{"type":"info","f":"timeout","value":[1,"1"],"error":"*******: AUTH *, ********"}`+"\n"; got != want {
 		t.Errorf("got  %swant %s", got, want)
+	}
+	const checked = `{"value":"swordfish","line":"swordfish.go:1","error":"mismatch: the system rejected the backup"}`
+	if got := Of("swordfish", "mismatch", "system", "rejected", "backup").Redactor().Record(checked); got != checked {
+		t.Errorf("what checkers read has changed: %s", got)
 	}
 	if err := r.Error(errors.Join(io.EOF, errors.New("hunter2"))); !errors.Is(err, io.EOF) || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("got %v", err)

@@ -108,9 +108,7 @@ func Head(message []byte) string { return string(message[:min(len(message), MaxH
 
 // clean redacts a message, and then cuts it.
 func (l *Log) clean(message string) string {
-	if l.secrets != nil {
-		message = l.secrets.Text(message)
-	}
+	message = l.secrets.Text(message)
 	if len(message) > MaxText {
 		message = message[:MaxText] + "..."
 	}
@@ -122,12 +120,18 @@ type Secretive interface {
 	Secrets(t history.Test) []string
 }
 
+// SecretsOf returns the secrets of a system.
+func SecretsOf(system any, t history.Test) secret.Set {
+	if s, ok := system.(Secretive); ok {
+		return secret.Of(s.Secrets(t)...)
+	}
+	return nil
+}
+
 // RedactorFor returns the redactor of a system's secrets, or nil if it has none.
 func RedactorFor(system any, t history.Test) *secret.Redactor {
-	if s, ok := system.(Secretive); ok {
-		if values := s.Secrets(t); len(values) > 0 {
-			return secret.Of(values...).Redactor()
-		}
+	if all := SecretsOf(system, t); len(all) > 0 {
+		return all.Redactor()
 	}
 	return nil
 }

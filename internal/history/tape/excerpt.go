@@ -81,9 +81,7 @@ func (e Excerpt) Between(from, to time.Duration) (part Excerpt) {
 // set, it removes the bodies and bytes of messages, which may have tokens derived from secrets.
 func (e Excerpt) Clean(secrets *secret.Redactor, confidential bool) {
 	clean := func(s *string) {
-		if secrets != nil {
-			*s = secrets.Text(*s)
-		}
+		*s = secrets.Text(*s)
 		if len(*s) > maxShown {
 			*s = (*s)[:maxShown] + "..."
 		}
@@ -91,7 +89,7 @@ func (e Excerpt) Clean(secrets *secret.Redactor, confidential bool) {
 	}
 	for i := range e.Messages {
 		m := &e.Messages[i]
-		if confidential || secrets != nil && secrets.Text(m.Body) != m.Body {
+		if confidential || secrets.Text(m.Body) != m.Body {
 			m.Body, m.Start = "", nil
 		}
 		clean(&m.Name)

@@ -20,7 +20,7 @@ func (made unchecked) saveFiles() error {
 	}
 	known, private := made.secrets.known, make(map[string]bool)
 	for path, f := range made.files { // one with a hash is the copy that an earlier run has kept
-		if private[path] = f.Read && f.SHA256 == "" && isPrivate(known, path, f.From, f.Mode); private[path] && f.Size <= maxScanned {
+		if private[path] = f.Read && f.SHA256 == "" && isPrivate(known, path, f.From, f.Mode); private[path] && f.Size <= secret.MaxFileSize {
 			if content, err := os.ReadFile(f.From); err == nil {
 				f.StandIn = slices.Concat(known, made.secrets.possible).StandInFile(path, string(content))
 			}
@@ -43,9 +43,6 @@ var (
 	// compiledPython matches a cache file, and the parts of its source's path.
 	compiledPython = regexp.MustCompile(`^(.*)/__pycache__/([^/.]+)\.[^/]*pyc$`)
 )
-
-// maxScanned is the size up to which a file is searched for secrets that are not known yet.
-const maxScanned = 8 << 20
 
 // isPackaged reports whether a file is part of installed software, rather than the user's.
 func isPackaged(path string, mode fs.FileMode) bool {
@@ -71,7 +68,7 @@ func isPrivate(known secret.Set, path, real string, mode fs.FileMode) bool {
 		return true
 	case isPackaged(path, mode):
 		return known.InLargeFile(real)
-	case info.Size() > maxScanned:
+	case info.Size() > secret.MaxFileSize:
 		return secret.IsFile(path) || known.InLargeFile(real)
 	}
 	if source, ok := pythonSource(real); ok {

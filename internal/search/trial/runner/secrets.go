@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"sync"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -74,7 +73,7 @@ func secretsOf(s runspec.Spec, files native.Files) (all secrets) {
 	}
 	env := secret.InEnvironment()
 	env.Known, env.Possible = env.Known.Beside(own), env.Possible.Beside(own)
-	all.known = slices.Concat(all.known, env.Known, all.possible.Generated())
+	all.known = slices.Concat(all.known, env.Known, all.possible.Certain().Beside(own))
 	if s.Test.Exec != nil || s.Test.Cluster != history.Simulated { // they inherit the environment
 		all.possible, all.given = append(all.possible, env.Possible...), all.given || len(env.Known)+len(env.Possible) > 0
 	}
@@ -95,62 +94,76 @@ func RedactorOf(run *history.Run) *secret.Redactor {
 	return secretsOf(runspec.Spec{Test: run.Test}, files).redactor()
 }
 
-// A fileVersion identifies the content of a file.
-type fileVersion struct {
-	path, real     string
-	mode           fs.FileMode
-	size, modified int64
-}
-
-// scanned caches the results of secretsInFile by fileVersion, since most runs read the same files.
-var scanned sync.Map
-
-// secretsInFile returns the secrets in a file. path is where a program has it, and real where this
-// machine does.
+// secretsInFile is like [secret.OfPath], but takes one of Python's caches for its source.
 func secretsInFile(path, real string, mode fs.FileMode) secret.Set {
 	if source, ok := pythonSource(real); ok {
 		path, real = source, source
 	}
-	info, err := os.Stat(real)
-	if err != nil || !info.Mode().IsRegular() || info.Size() > maxScanned {
-		return nil
-	}
-	version := fileVersion{path, real, mode, info.Size(), info.ModTime().UnixNano()}
-	found, ok := scanned.Load(version)
-	if !ok {
-		content, _ := os.ReadFile(real) // the program cannot read it either
-		found = secret.OfFile(path, string(content), mode)
-		scanned.Store(version, found)
-	}
-	return found.(secret.Set)
+	return secret.OfPath(path, real, mode)
 }
 
-// redact removes the secrets from the logs and records of a finished run, and from the error with
-// which it has ended. The other files are either written without secrets or derived from these.
+// unmasked are the files and directories of a run that redact leaves alone. It masks all others, so
+// a new kind of file needs no rule.
+var unmasked = []string{
+	// A replay needs these as they are. They have placeholders for secrets, or else no free text.
+	history.TestFile, history.SystemFile, history.ProgramFile, history.ProgramsDir, history.SimulationFile,
+	history.PlanFile, history.PlanTextFile, history.RanFile, history.OpsFile, history.KnownPointsFile,
+	// These are not text. The first has only checksums of data, and the second is not kept.
+	history.CallsFile, native.TapeFile,
+}
+
+// redact removes the secrets from the directory of a finished run, and from the error with which it
+// has ended. Results and reports are derived from that directory afterwards.
 func (s secrets) redact(dir string, failed error) (redacted, err error) {
 	if len(s.known)+len(s.possible) == 0 {
 		return failed, nil
 	}
 	plain := s.redactor()
-	checked, err := forLogs(dir, plain)
-	return plain.Error(failed), errors.Join(err, filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		switch ext := filepath.Ext(path); {
-		case err != nil:
+	checked, err := forFiles(dir, plain)
+	return plain.Error(failed), errors.Join(err, redactTest(dir, plain), filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		if err != nil {
 			return err
-		case e.IsDir() && path == filepath.Join(dir, history.ProgramsDir):
-			return fs.SkipDir
-		case !e.Type().IsRegular():
-		case ext == ".log" || e.Name() == history.TestsFile:
-			return checked.File(path)
-		case ext == ".jsonl" && e.Name() != history.OpsFile:
-			return plain.File(path)
 		}
-		return nil
+		skip := filepath.Dir(path) == filepath.Clean(dir) && slices.Contains(unmasked, e.Name())
+		switch {
+		case skip && e.IsDir():
+			return fs.SkipDir
+		case skip, !e.Type().IsRegular(), e.Name() == judge.OutcomesFile: // forFiles has masked that
+			return nil
+		}
+		return checked.File(path)
 	}))
 }
 
-// forLogs returns the redactor for the logs of a run, which does not change the run's result.
-func forLogs(dir string, plain *secret.Redactor) (_ *secret.Redactor, err error) {
+// redactTest masks the parts of a run's test that only describe the run.
+func redactTest(dir string, secrets *secret.Redactor) error {
+	var t history.Test
+	path := filepath.Join(dir, history.TestFile)
+	if readJSON(path, &t) != nil { // the run has not begun
+		return nil
+	}
+	changed := false
+	mask := func(text string) string {
+		masked := secrets.Text(text)
+		changed = changed || masked != text
+		return masked
+	}
+	for _, texts := range []map[string]string{t.Launches, t.Subject, t.Unable} {
+		for name, text := range texts {
+			texts[name] = mask(text)
+		}
+	}
+	for i, c := range t.Checks {
+		t.Checks[i].Reads = mask(c.Reads)
+	}
+	if !changed {
+		return nil
+	}
+	return history.WriteJSON(path, t)
+}
+
+// forFiles returns the redactor for the files of a run, which does not change the run's result.
+func forFiles(dir string, plain *secret.Redactor) (_ *secret.Redactor, err error) {
 	var t history.Test
 	if _ = readJSON(filepath.Join(dir, history.TestFile), &t); t.Exec == nil { // or the run is not checked
 		return plain.Preserving(significant(t), nil), nil

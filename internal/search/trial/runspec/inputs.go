@@ -131,10 +131,13 @@ func inputsOf(f systemfile.File) (files, dirs []string) {
 // LikelyInputs returns the files that a system's programs may read on real nodes, where Rift cannot
 // observe that: its inputs, the files beside its system file, and those that its nodes are given.
 func (s Spec) LikelyInputs() []string {
-	f := fileOf(s.System)
 	if !IsSystemFile(s.Test.SystemFile) {
 		return nil
 	}
+	return likelyInputs(fileOf(s.System))
+}
+
+func likelyInputs(f systemfile.File) []string {
 	f.Path = absolute(f.Path)
 	files, _ := inputsOf(f)
 	entries, _ := os.ReadDir(filepath.Dir(f.Path)) // then its programs cannot list it either

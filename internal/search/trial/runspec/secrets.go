@@ -46,6 +46,15 @@ func (k *kept) reveal(dir string) error {
 	return nil
 }
 
+// secretsAround returns the secrets of the environment, and of the files that a system may read.
+func secretsAround(f systemfile.File) secret.Set {
+	var files []string
+	if IsSystemFile(f.Path) {
+		files = slices.DeleteFunc(likelyInputs(f), func(path string) bool { return path == absolute(f.Path) })
+	}
+	return slices.Concat(secret.InEnvironment().Known, secret.OfPaths(files)).Beside(files)
+}
+
 // currentSecrets returns the secrets in the current version of a run's system file, or nil if it
 // cannot be found.
 func currentSecrets(dir string, recorded systemfile.File) secret.Set {
@@ -53,7 +62,7 @@ func currentSecrets(dir string, recorded systemfile.File) secret.Set {
 	paths := lists.Map(homes(dir, recorded.Path), func(home string) string { return filepath.Join(home, name) })
 	for _, path := range append(paths, name) { // a bare name may be a built-in system
 		if f, err := systemfile.Read(path); err == nil && f.Name == recorded.Name {
-			return f.Secrets()
+			return f.Knowing(secretsAround(f)).Secrets()
 		}
 	}
 	return nil

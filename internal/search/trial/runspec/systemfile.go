@@ -111,7 +111,9 @@ func KeepSystem(dir string, s harness.System, t *history.Test) error {
 	if k.File.Path, err = filepath.Abs(k.File.Path); err != nil {
 		return err
 	}
-	secrets := append(k.File.Secrets(), secret.InEnvironment().Known.Generated()...)
+	outside := secretsAround(k.File)
+	k.File = k.File.Knowing(outside)
+	secrets := slices.Concat(k.File.Secrets(), outside)
 	for _, path := range programsOf(&k.File) {
 		if *path, err = filepath.Abs(*path); err != nil {
 			return err

@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"rift/harness/history"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/lists"
 	"rift/internal/base/secret"
 	"rift/internal/systemfile"
 )
@@ -19,7 +22,7 @@ import (
 // Concealed returns the command with placeholders for the secrets in its arguments and its check.
 // It adds those secrets to the environment of this process.
 func (c Command) Concealed() (Command, error) {
-	all := secretsIn(c.Args, c.Check)
+	all := c.secrets()
 	c.Args, c.Check = all.ConcealArgs(c.Args), all.Conceal("", c.Check)
 	for _, name := range placeholders(c.Check, c.Args) {
 		if value, _ := lookup(name); all.Get(name) != "" && all.Get(name) != value {
@@ -31,22 +34,36 @@ func (c Command) Concealed() (Command, error) {
 	return c, nil
 }
 
-// secretsIn returns the secrets of a command line and of the environment.
-func secretsIn(args []string, check string) secret.Set {
+// secrets returns the secrets of a command line, of the files that it names, and of the environment.
+func (c Command) secrets() secret.Set {
 	const shortest = 4 // in a script, pass=0 is not a password
 	var own secret.Set
-	own.ScanArgs(args)
-	own.Scan("key", check)
-	all := slices.DeleteFunc(secret.InEnvironment().Known, func(s secret.Secret) bool {
-		return slices.ContainsFunc(args, func(arg string) bool { // a run keeps the names of its files anyway
+	own.ScanArgs(c.Args)
+	own.Scan("key", c.Check)
+	isInFileName := func(s secret.Secret) bool {
+		return slices.ContainsFunc(c.Args, func(arg string) bool { // a run keeps the names of its files anyway
 			_, missing := os.Lstat(arg)
 			return missing == nil && strings.Contains(arg, s.Value)
 		})
-	})
-	for _, s := range own {
+	}
+	all := slices.DeleteFunc(secret.InEnvironment().Known, isInFileName)
+	for _, s := range slices.Concat(own, slices.DeleteFunc(secret.OfPaths(c.namedFiles()), isInFileName)) {
 		all.Add("arg "+s.Name, s.Value)
 	}
 	return slices.DeleteFunc(all, func(s secret.Secret) bool { return len(s.Value) < shortest })
+}
+
+// pathLike matches the words of a command line that may be paths.
+var pathLike = regexp.MustCompile(`[\w./+-]+`)
+
+// namedFiles returns the paths that the words of the command and its check would be.
+func (c Command) namedFiles() []string {
+	return lists.Map(pathLike.FindAllString(strings.Join(c.Args, " ")+" "+c.Check, -1), func(word string) string {
+		if filepath.IsAbs(word) {
+			return word
+		}
+		return filepath.Join(c.Dir, word)
+	})
 }
 
 // placeholders returns the names of the secrets in a check and in some arguments.
@@ -137,7 +154,7 @@ func reveal(e history.Exec) (_ history.Exec, used secret.Set, lacks []string) {
 			value, ok := lookup(name)
 			if !ok && e.File != "" {
 				f, _ := systemfile.Read(e.File) // or the secret is missing
-				value = secretsIn(f.Command, f.Check).Get(name)
+				value = Command{Args: f.Command, Check: f.Check, Dir: filepath.Dir(e.File)}.secrets().Get(name)
 			}
 			used = append(used, secret.Secret{Name: name, Value: choose(name, key, secret.Variable(name), value)})
 		}
