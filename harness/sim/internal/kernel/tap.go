@@ -37,7 +37,7 @@ func (s *socket) passTaps(data []byte, hold func() (release func())) {
 func (w *World) Reset(one, other netip.AddrPort) (ends int) {
 	for _, end := range [][2]netip.AddrPort{{one, other}, {other, one}} {
 		for _, s := range w.hosts[end[0].Addr()].streams {
-			if s.local.AddrPort == end[0] && s.remote.AddrPort == end[1] && !s.reset {
+			if s.local.AddrPort == end[0] && s.remote.AddrPort == end[1] && s.connected() {
 				s.abort(unix.ECONNRESET)
 				ends++
 			}

@@ -2,9 +2,10 @@
 
     sequences.py DIRECTORY PLACE SEED...
 
-PLACE is linux, simulated, or the name of another simulated node. On that node, "sequences.py DIRECTORY serve" holds the
-far end of each TCP connection. A line has the result of each step, and the events that the step has changed. It leaves
-out what the manual lists as different: how much a socket's buffers hold, and edges that report nothing new."""
+PLACE is linux, simulated, or the name of another simulated node. On that node, "sequences.py
+DIRECTORY serve" holds the far end of each TCP connection. A line has the result of each step,
+and the events that the step has changed. It leaves out what the manual lists as different: how
+much a socket's buffers hold, and edges that report nothing new."""
 import errno, fcntl, os, pickle, random, select, signal, socket, struct, sys, termios, time
 from select import POLLERR, POLLHUP, POLLIN, POLLOUT, POLLPRI, POLLRDHUP
 from socket import AF_INET, AF_UNIX, IPPROTO_TCP, SOCK_DGRAM, SOCK_SEQPACKET, SOCK_STREAM, SOL_SOCKET
@@ -202,11 +203,12 @@ class Sequence:
     def __init__(self, seed):
         self.random, self.port = random.Random(seed), 10_000 + seed % 20_000
         self.ends, self.seen, self.log = {}, {}, []
-        self.full = {}  # for each end that has filled the buffers, how much the other end had read by then
+        self.full = {}  # for each end that has filled the buffers, how much its peer had read
         self.final = {}  # the counts of the ends that are closed
 
     def pick(self, *choices):
-        return choices[int(self.random.random() * len(choices))]  # only random() is the same in every Python
+        # Only random() is the same in every version of Python.
+        return choices[int(self.random.random() * len(choices))]
 
     def run(self):
         self.open(), self.settle(), self.observe()
@@ -232,7 +234,7 @@ class Sequence:
             time.sleep(SLOWEST_PACKET)
 
     def observe(self):
-        """Logs the events that have changed, and the new ones that an edge-triggered epoll has missed."""
+        """Logs the events that have changed, and the new ones that had no edge."""
         for name, end in self.ends.items():
             levels, edges = end.do("events")
             before, self.seen[name] = self.seen.get(name), levels
@@ -304,7 +306,8 @@ class Unix(Sequence):
 
 
 class UnixPackets(Unix):
-    kind, sizes = SOCK_SEQPACKET, (1, 7, 100)  # kernels differ on whether an empty message counts as unread
+    # Kernels differ on whether an empty message counts as unread.
+    kind, sizes = SOCK_SEQPACKET, (1, 7, 100)
 
     def steps(self, name):
         return self.socket_steps(name) + [self.pick(("discard", 5), ("write", 250_000))]
@@ -350,11 +353,12 @@ class TCP(Sequence):
         return self.close(name)
 
     def unsent(self, name):
-        """Reports whether data stays in the send buffer, although a delayed acknowledgment has had time to come."""
+        """Reports whether data stays in the send buffer for another reason than a delay."""
         if self.seen[name] & POLLHUP:
             return None
         deadline = time.monotonic() + (0 if name in self.full else LATEST_ACKNOWLEDGMENT)
-        while (queued := self.ends[name].do("ioctl", "TIOCOUTQ") > 1) and time.monotonic() < deadline:  # a FIN counts as 1
+        # A FIN counts as 1.
+        while (queued := self.ends[name].do("ioctl", "TIOCOUTQ") > 1) and time.monotonic() < deadline:
             time.sleep(0.01)
         return queued
 
@@ -366,7 +370,7 @@ class TCP(Sequence):
         return [step for step in steps if not self.full or not self.depends_on_timer(name, *step)]
 
     def depends_on_timer(self, name, call, how=None, *_):
-        """Reports whether a timer of Linux could decide what follows a step, while some buffers are full."""
+        """Reports whether a timer of Linux could decide what follows a step on full buffers."""
         if call in ("write", "send"):
             return name in self.full and not self.seen[name] & POLLOUT
         if call == "shutdown":
@@ -421,11 +425,12 @@ class Loopback:
     """The loopback interface of Linux, which may deliver a packet after the call that has sent it."""
 
     def __init__(self):
-        SIOCSIFMTU = 0x8922
-        os.sched_setaffinity(0, [random.choice(list(os.sched_getaffinity(0)))])  # a processor delivers in order
+        SIOCSIFMTU, MTU = 0x8922, 1500  # as between machines
+        # A processor delivers in order.
+        os.sched_setaffinity(0, [random.choice(list(os.sched_getaffinity(0)))])
         self.marker, self.statistics = socket.socket(AF_INET, SOCK_DGRAM), os.open("/proc/self/net/dev", os.O_RDONLY)
         self.marker.bind(("127.0.0.1", CONTROL_PORT)), self.marker.connect(self.marker.getsockname())
-        fcntl.ioctl(self.marker, SIOCSIFMTU, struct.pack("16si20x", b"lo", 1500))  # as between machines
+        fcntl.ioctl(self.marker, SIOCSIFMTU, struct.pack("16si20x", b"lo", MTU))
 
     def packets(self):
         return int(os.pread(self.statistics, 4096, 0).split(b"lo:")[1].split()[1])
