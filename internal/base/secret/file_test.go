@@ -43,3 +43,10 @@ func TestASecretIsFoundAcrossTheBlocksOfAFile(t *testing.T) {
 		t.Errorf("got %t for its secret, and %t for another", with, without)
 	}
 }
+
+func TestOrdinarySettingsOfAFileAreNotCertainSecrets(t *testing.T) {
+	const settings = "auth: required\npassword: swordfish\ndb_password: postgres\ntoken: testtoken\nmaps_key: q8Zr2LmX0pTb\n"
+	if got := strings.Join(OfFile("kv.conf", settings, 0o644).Certain().Values(), " "); got != "swordfish q8Zr2LmX0pTb" {
+		t.Errorf("got %q", got)
+	}
+}

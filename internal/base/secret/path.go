@@ -48,11 +48,11 @@ func OfPaths(paths []string) (all Set) {
 	return all
 }
 
-// Certain returns those secrets of a file that are no ordinary data wherever they occur: they look
-// random, or they have the name of a secret and are not a password that a test has invented.
+// Certain returns those secrets of a file that are no ordinary data wherever they occur. They look
+// random, or they have the name of a secret and are neither invented by a test nor a way to log in.
 func (s Set) Certain() Set {
 	return slices.DeleteFunc(slices.Clone(s), func(one Secret) bool {
-		named := IsName(one.Name) && strengthOf(one.Value) != weak && !madeUp.MatchString(one.Value)
-		return !named && !isGenerated(one.Value)
+		ordinary := strengthOf(one.Value) == weak || madeUp.MatchString(one.Value) || strings.HasSuffix(one.Name, "AUTH")
+		return !isGenerated(one.Value) && (ordinary || !IsName(one.Name))
 	})
 }

@@ -43,7 +43,8 @@ var common = strings.Fields(`postgres postgresql mariadb mongodb rabbitmq elasti
 	leader database server client testing localhost
 	passed failed failure failures ignored skipped running should stdout version subtest
 	testcase testsuite testsuites classname message encoding
-	mismatch system rejected backup traceback recent exception thread panicked assertion assertionerror`)
+	mismatch system rejected backup traceback recent exception thread panicked assertion assertionerror
+	syntax unbound variable`)
 
 var (
 	onlyLettersOrDigits = regexp.MustCompile(`^([A-Za-z]{1,15}|\d{1,15})$`)

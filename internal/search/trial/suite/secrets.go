@@ -34,7 +34,7 @@ func (c Command) Concealed() (Command, error) {
 	return c, nil
 }
 
-// secrets returns the secrets of a command line, of the files that it names, and of the environment.
+// secrets returns those of the command line, of the files that it names, and of the environment.
 func (c Command) secrets() secret.Set {
 	const shortest = 4 // in a script, pass=0 is not a password
 	var own secret.Set
