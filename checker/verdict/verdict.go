@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"time"
 
@@ -313,4 +314,13 @@ func ParseReport(b []byte) (Report, error) {
 		return Report{}, fmt.Errorf("read results: %w", err)
 	}
 	return r, nil
+}
+
+// Disagreement returns when the replicas were seen to disagree, or 0 if the anomaly is of another
+// kind or has no time.
+func (a Anomaly) Disagreement() time.Duration {
+	if len(a.Ops) > 0 || !slices.Contains(a.Breaks, history.ReplicasAgree) {
+		return 0
+	}
+	return a.Time
 }

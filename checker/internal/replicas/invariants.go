@@ -93,7 +93,7 @@ func (i Invariants) Check(_ context.Context, _ history.History) verdict.Result {
 	case checked == 0:
 		r.Summary = "No node logged a state transition that an invariant applies to, so nothing was tested."
 	default:
-		breach.Pass(&r, "The nodes' internal Raft invariants held (%s of %s).", words.Count(checked, "check"), words.Count(len(applicable)-len(never), "invariant"))
+		breach.Pass(&r, "The invariants of the nodes' protocol held (%s of %s).", words.Count(checked, "check"), words.Count(len(applicable)-len(never), "invariant"))
 	}
 	if len(never) > 0 {
 		r.Summary += " Not exercised: " + strings.Join(never, ", ") + "."

@@ -38,7 +38,8 @@ type finalState struct {
 	served map[finalRead]bool   // by key and node: an operation succeeded there before
 	asked  []string             // the undamaged nodes on which final reads were attempted
 	reads  map[string]int       // by node, or "" for any: how many different ones have succeeded
-	// successes before the final phase, and how many were on a different node than the previous one
+	// successes before the final phase, and how many were on a different node than the previous one,
+	// although their node had not refused a request in between
 	successes, switches int
 }
 
@@ -90,16 +91,18 @@ func (r finalRead) String() string {
 
 func (c FinalReads) read(h history.History, ops []history.Operation) *finalState {
 	s := &finalState{done: make(map[finalRead]bool), errors: make(map[finalRead]string), served: make(map[finalRead]bool), reads: make(map[string]int)}
-	last := ""
+	last, refusing := "", make(map[string]bool)
 	for _, o := range ops {
 		node := h[o.Index].Node // the node that the client contacted, whichever one served it
 		if o.Invoked < c.Start {
 			if o.Type == history.OK {
 				s.served[finalRead{key: o.Key, node: node}] = true
-				if s.successes++; node != last {
-					s.switches, last = s.switches+1, node
+				if s.successes++; node != last && !refusing[node] {
+					s.switches++
 				}
+				last = node
 			}
+			refusing[node] = o.Type != history.OK
 			continue
 		}
 		if !slices.Contains(s.asked, node) && !slices.Contains(c.Damaged, node) {
@@ -125,7 +128,7 @@ func (s *finalState) lacks(w history.Op, eachNode bool) (finalRead, bool) {
 	if anywhere := (finalRead{f: w.F, key: w.Key}); !s.done[anywhere] {
 		return anywhere, true
 	}
-	// If only the leader serves, successes move to another node only when the leader changes.
+	// If only the leader serves, successes move only to a new leader, which has refused until then.
 	if allServe := s.switches > s.successes/10; !eachNode || !allServe {
 		return finalRead{}, false
 	}

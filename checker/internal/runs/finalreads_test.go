@@ -86,3 +86,21 @@ func TestANodeThatReturnsNearlyAllKeysMustReturnTheRest(t *testing.T) {
 		}
 	}
 }
+
+func TestFollowersMayRefuseHoweverOftenTheLeaderChanges(t *testing.T) {
+	var h timed
+	nodes := []string{"n1", "n2", "n3"}
+	ask := func(at time.Duration, f, leader string) {
+		for _, node := range nodes {
+			h.add(at, f, "a", node, map[bool]history.Type{true: history.OK, false: history.Fail}[node == leader])
+		}
+	}
+	for i := range 60 {
+		ask(0, "write", nodes[i/2%len(nodes)])
+	}
+	ask(time.Second, "read", "n1")
+	c := FinalReads{Wanted: []history.Op{{F: "read", Key: "a"}}, Start: time.Second, EachNode: true}
+	if r := c.Check(t.Context(), h.History); r.Verdict != verdict.Valid {
+		t.Error(r.Summary)
+	}
+}

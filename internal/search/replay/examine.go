@@ -103,7 +103,8 @@ func stopFor(ctx context.Context, run *history.Run, s runspec.Spec, when string)
 }
 
 // stopAtViolation returns the stop at the first of a report's violations that has a time: before
-// an operation or a check, or as a node crashes or exits. Others last until the end of the run.
+// an operation, a check or a broken invariant, or as a node crashes or exits. Others last until the
+// end of the run.
 func stopAtViolation(run *history.Run, report checker.Report) native.Stop {
 	const moment = time.Millisecond
 	stop := native.Stop{At: max(0, run.Length()-moment)}
@@ -120,6 +121,8 @@ func stopAtViolation(run *history.Run, report checker.Report) native.Stop {
 			switch stop.Node = cmp.Or(stop.Node, a.Node); {
 			case a.Observed > 0 && a.Observed < stop.At:
 				stop = native.Stop{At: a.Observed, Node: a.Node}
+			case a.Disagreement() > moment && a.Disagreement()-moment < stop.At:
+				stop = native.Stop{At: a.Disagreement() - moment, Node: a.Node}
 			case hasStack && dump.Time < stop.At:
 				stop = native.Stop{At: dump.Time, Node: dump.Node, AtFailure: dump.Signal != ""}
 			case !hasStack && exited && exit.Time < stop.At:

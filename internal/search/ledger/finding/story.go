@@ -42,6 +42,8 @@ func periodOf(run *history.Run, a checker.Anomaly) period {
 	switch {
 	case len(ops) == 0 && a.Observed > 0:
 		return period{to: a.Observed}
+	case a.Disagreement() > 0:
+		return period{to: a.Disagreement()}
 	case len(ops) == 0 && a.Node != "":
 		from, to := downfall(run, a.Node)
 		return period{from: from, to: to}
