@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"rift/harness/history"
-	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/objectstore/control"
 	"rift/nemesis/internal/disks"
@@ -64,6 +63,15 @@ func drawObjectSweep(seed int64, length time.Duration, choices []Choice) (plan [
 		trigger := &history.Trigger{On: history.OnRequest, Within: history.Duration(objects.Wait)}
 		add(history.PlannedFault{Kind: objects.Error.Name, Target: One, Args: objects.Arguments(f), Trigger: trigger}, at, lasts)
 	}
+	// Many stores list their objects only when they start.
+	restart := func(target string, at, down time.Duration) {
+		add(history.PlannedFault{Kind: processes.Kill.Name, Target: target}, at, down)
+		short := plan[len(plan)-1]
+		short.Kind, short.Target, short.For = objects.Error.Name, One, history.Duration(time.Millisecond)
+		short.Args = objects.Arguments(control.Failure{Mode: control.Short})
+		short.Trigger = &history.Trigger{On: history.OnRequest, Then: true, Within: history.Duration(down + objects.Wait)}
+		plan = append(plan, short)
+	}
 	// The backoff of the usual SDKs takes a few seconds for a retry, and longer for all.
 	const longestRound, retryTime, giveUpTime = time.Minute, 3 * time.Second, 15 * time.Second
 	// A lost response and an error after the write show a bug only by chance.
@@ -84,16 +92,11 @@ func drawObjectSweep(seed int64, length time.Duration, choices []Choice) (plan [
 		}
 		down := min(300*time.Millisecond, round/50)
 		for _, kill := range []time.Duration{fault.Between(r, percent(15), percent(35)), fault.Between(r, percent(50), percent(68))} {
-			add(history.PlannedFault{Kind: processes.Kill.Name, Target: One}, kill, down)
+			restart(One, kill, down)
 		}
-		add(history.PlannedFault{Kind: processes.Kill.Name, Target: All}, percent(94), down)
+		restart(All, percent(94), down)
 	}
-	// Few requests can have these failures, so one is waiting most of the time. Many stores list
-	// their objects only when they start.
-	restarts := lists.Filter(plan, func(f history.PlannedFault) bool { return f.Kind == processes.Kill.Name })
-	for _, kill := range restarts {
-		fail(control.Failure{Mode: control.Short}, time.Duration(kill.At+kill.For/2), 0)
-	}
+	// Few requests can have these failures, so one is waiting most of the time.
 	for at := length / 50; at < length*9/10; at += 2 * objects.Wait {
 		fail(control.Failure{Mode: control.Embedded}, at, 0)
 		fail(control.Failure{Mode: control.Short}, at, 0)

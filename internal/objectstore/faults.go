@@ -101,7 +101,9 @@ func (s *Server) dispatch(r *request) (response, *rule) {
 	}
 	traits := s.store.traits(r)
 	s.note(r, traits)
-	for _, f := range s.rules {
+	// Few requests can be shortened, so the other rules must not take those.
+	shortening := lists.Filter(s.rules, func(f *rule) bool { return f.Mode == control.Short })
+	for _, f := range lists.AddOnce(shortening, s.rules...) {
 		if !f.Applies(traits) || !s.accepts(f, r) {
 			continue
 		}

@@ -30,7 +30,7 @@ func (q requirement) holds(body []byte, values map[string]string) bool {
 }
 
 // successFlag matches the usual names of a field that is true unless the store has refused.
-var successFlag = regexp.MustCompile(`(?i)^(?:is_?)?(?:ok|success|successful|succeeded|accepted|applied|committed|leader)$`)
+var successFlag = regexp.MustCompile(`(?i)^(?:is_?)?(?:ok|success|successful|succeeded|accepted|served|applied|committed|leader)$`)
 
 // isSuccessFlag reports whether a path ends in such a name.
 func (p place) isSuccessFlag() bool {

@@ -59,6 +59,7 @@ def run(name, sends_at=None, fills=False, **options):
     results[name] = result, int(time.monotonic() - began) // 5 * 5
 all = [threading.Thread(target=run, args=[name], kwargs=options) for name, options in {
     "full": dict(fills=True),
+    "full with a timeout": dict(fills=True, TCP_USER_TIMEOUT=6000),
     "idle": {},
     "keepalive": dict(SO_KEEPALIVE=1, TCP_KEEPIDLE=5, TCP_KEEPINTVL=2, TCP_KEEPCNT=3),
     "late keepalive": dict(SO_KEEPALIVE=1, TCP_KEEPIDLE=41),
@@ -77,8 +78,8 @@ for name in sorted(results): print(name + ":", *results[name])
 
 func TestPeersMustNoticeAPowerFailureThemselves(t *testing.T) {
 	t.Parallel()
-	expect(t, scenario(t, "power"), "full: ECONNRESET 30\nidle: still waiting 100\nkeepalive: ETIMEDOUT 10\nlate keepalive: ECONNRESET 40\n"+
-		"sender: ECONNRESET 30\nuser timeout: ETIMEDOUT 15\n")
+	expect(t, scenario(t, "power"), "full: ECONNRESET 30\nfull with a timeout: ETIMEDOUT 5\nidle: still waiting 100\n"+
+		"keepalive: ETIMEDOUT 10\nlate keepalive: ECONNRESET 40\nsender: ECONNRESET 30\nuser timeout: ETIMEDOUT 15\n")
 }
 
 // lossScenario changes files in unusual ways, and prints what a power failure leaves of them.

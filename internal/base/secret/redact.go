@@ -28,8 +28,8 @@ type Redactor struct {
 }
 
 // Redactor returns a Redactor for the set's secrets. It also redacts the individual lines of
-// multi-line secrets, the password inside basic authentication credentials, and both ends of a
-// token that was shortened.
+// multi-line secrets, the password inside basic authentication credentials, both ends of a token
+// that was shortened, and the start of any secret before an ellipsis.
 func (s Set) Redactor() *Redactor {
 	all := slices.Clone(s)
 	for _, one := range s {
@@ -49,7 +49,7 @@ func (s Set) Redactor() *Redactor {
 			all.Add(one.Name, password)
 		}
 	}
-	const partLength = 12
+	const partLength, elidedLength = 12, 4
 	forms := all.forms()
 	for _, f := range forms { // the parts come last, so that a whole secret goes first
 		if f.strength == weak || len(f.text) <= partLength || !isGenerated(f.text) || isProse(f.text) || isWords(f.text) {
@@ -59,6 +59,12 @@ func (s Set) Redactor() *Redactor {
 			forms = append(forms, f)
 		}
 		if f.head, f.text = "", f.text[len(f.text)-partLength:]; isGenerated(f.text) && !isWords(f.text) {
+			forms = append(forms, f)
+		}
+	}
+	for _, f := range all.forms() {
+		if f.strength != weak {
+			f.head, f.elided = f.text[:elidedLength], true
 			forms = append(forms, f)
 		}
 	}

@@ -69,6 +69,7 @@ type form struct {
 	name              string
 	strength          strength
 	head              string // if not empty, the form also counts when it is cut off after this
+	elided            bool   // it counts only before an ellipsis
 }
 
 // forms returns the forms of all secrets, the longest first.
@@ -81,7 +82,7 @@ func (s Set) forms() (all []form) {
 		for _, encoding := range slices.Sorted(maps.Keys(encodings)) {
 			text := encodings[encoding](one.Value)
 			if encoding == "" || text != one.Value && (strength != weak || encoding != ":base64") {
-				all = append(all, form{text, "{secret:" + one.Name + encoding + "}", one.Name, strength, ""})
+				all = append(all, form{text: text, placeholder: "{secret:" + one.Name + encoding + "}", name: one.Name, strength: strength})
 			}
 		}
 	}
@@ -124,8 +125,13 @@ func find(forms []form, text string, anywhere strength) (found []span) {
 	return found
 }
 
+// ellipsis matches what follows a text that was cut off, and perhaps quoted.
+var ellipsis = regexp.MustCompile(`^\\*["']?(\.\.\.|…)`)
+
 func (s span) isSecret(text string, anywhere strength) bool {
 	switch {
+	case s.form.elided:
+		return ellipsis.MatchString(text[s.to:]) && !inWord(text, s.from-1)
 	case s.form.strength == distinctive:
 		return true
 	case inWord(text, s.to):

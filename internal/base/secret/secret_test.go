@@ -155,3 +155,19 @@ func BenchmarkRedact(b *testing.B) {
 		})
 	}
 }
+
+func TestASecretThatIsCutOffIsMasked(t *testing.T) {
+	for _, value := range []string{"Zq6urlT8y4eK2", "gorimazune"} {
+		r := Of(value).Redactor()
+		for n := 4; n < len(value); n++ {
+			for _, end := range []string{`...`, `"...`, `\"...`, "…"} {
+				if got := r.Text("pg://app:" + value[:n] + end); got != "pg://app:"+strings.Repeat("*", n)+end {
+					t.Errorf("got %s", got)
+				}
+			}
+		}
+		if text := value[:5] + " is a word"; r.Text(text) != text {
+			t.Errorf("got %s", r.Text(text))
+		}
+	}
+}

@@ -29,6 +29,7 @@ type connection struct {
 	finished       bool       // it has received a FIN
 	reset          bool
 
+	delivered time.Duration // when a segment last took effect
 	keepsPort bool          // it goes through TIME_WAIT, if it closes first
 	closedAt  time.Duration // only in TIME_WAIT
 
@@ -80,7 +81,7 @@ func (s *socket) send(data []byte, effect func()) {
 func (s *socket) deliver() {
 	for len(s.underway) > 0 && s.underway[0].arrived && !s.underway[0].held && !s.stalled() && !s.peer.machine.postpones(s) {
 		g := s.underway[0]
-		s.underway[0], s.underway = nil, s.underway[1:]
+		s.underway[0], s.underway, s.delivered = nil, s.underway[1:], s.machine.world.now
 		g.effect()
 	}
 }

@@ -39,8 +39,12 @@ func (s *socket) supervise() {
 	}
 }
 
-// overdue returns for how long the oldest segment that has not arrived has been on its way.
+// overdue returns for how long the oldest segment that has not arrived has been on its way, or for
+// how long the peer has had no room for any.
 func (s *socket) overdue() time.Duration {
+	if s.stalled() {
+		return s.machine.world.now - max(s.underway[0].sent, s.delivered)
+	}
 	for _, g := range s.underway {
 		if !g.arrived {
 			return s.machine.world.now - g.sent

@@ -38,8 +38,8 @@ func (k *kept) reveal(dir string) error {
 		found = append(found, secret.Secret{Name: name, Value: value})
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("%s: the run used secrets, which are not saved with it; set %s (or add the suffix _FILE and give a path), "+
-			"or run rift in a directory that has %s and its secrets",
+		return fmt.Errorf("%s: the run used secrets, which are not saved with it; set %s (or add the suffix _FILE and give a path); "+
+			"for those that %s has, you can also run rift in its directory",
 			dir, strings.Join(missing, ", "), filepath.Base(k.File.Path))
 	}
 	k.File = k.File.Revealed(found)
