@@ -12,8 +12,8 @@ import (
 
 // A rotation is a series of faults in a storm. Each keeps one node away until the others have
 // exchanged a few messages. Then one of those is taken away, and the first returns. So no node is
-// idle, and each majority gets only part of the way through an election or a commit. Counterexamples
-// to consensus protocols mostly have that shape, and faults at random times seldom do.
+// idle, and each majority gets only part of the way through an election or a commit. Most
+// counterexamples to consensus protocols have that shape, and faults at random times seldom do.
 const (
 	rotationLane = history.StormLanes + "rotation"
 	// rotationChance is the share of the storms that have a rotation, where that is possible.

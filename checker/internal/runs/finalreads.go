@@ -38,8 +38,8 @@ type finalState struct {
 	served map[finalRead]bool   // by key and node: an operation succeeded there before
 	asked  []string             // the undamaged nodes on which final reads were attempted
 	reads  map[string]int       // by node, or "" for any: how many different ones have succeeded
-	// successes before the final phase, and how many were on a different node than the previous one,
-	// although their node had not refused a request in between
+	// successes before the final phase, and how many of them followed one on another node,
+	// although their own node had served its last request too
 	successes, switches int
 }
 
