@@ -42,7 +42,7 @@ func (s *socket) supervise() {
 // overdue returns for how long the oldest segment that has not arrived has been on its way, or for
 // how long the peer has had no room for any.
 func (s *socket) overdue() time.Duration {
-	if s.stalled() {
+	if s.stalled() || len(s.underway) > 0 && s.underway[0].arrived && s.peer.machine.off {
 		return s.machine.world.now - max(s.underway[0].sent, s.delivered)
 	}
 	for _, g := range s.underway {
