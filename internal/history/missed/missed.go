@@ -48,9 +48,14 @@ type read struct {
 }
 
 // writes is like Writes. From the time final on, the cluster is healthy and nothing is written.
+//
+// A store that returns stale values may do so in a key's last read too. So if any write has come
+// back, another counts as gone only if several reads in a row have missed it.
 func writes(ops []history.Operation, final time.Duration) (all []Fate) {
+	const several = 3
+	var doubtful []Fate
 	for _, k := range byKey(ops) {
-		lastSeen := make(map[string]int)
+		lastSeen, inRow := make(map[string]int), 0
 		for _, r := range k.reads {
 			for _, value := range r.saw {
 				lastSeen[value] = r.Index
@@ -58,13 +63,21 @@ func writes(ops []history.Operation, final time.Duration) (all []Fate) {
 		}
 		for _, r := range k.reads[max(0, len(k.reads)-maxPairs/(1+len(k.writes))-1):] {
 			fate := k.fate(r, lastSeen)
+			if inRow++; fate != Vanished {
+				inRow = 0
+			}
 			if last := k.reads[len(k.reads)-1]; fate == Vanished && r.Index == last.Index && r.Invoked >= final {
 				fate = Lost
 			}
-			if fate != 0 {
+			if 0 < inRow && inRow < several {
+				doubtful = lists.AddOnce(doubtful, fate)
+			} else if fate != 0 {
 				all = lists.AddOnce(all, fate)
 			}
 		}
+	}
+	if !slices.Contains(all, Stale) {
+		all = lists.AddOnce(all, doubtful...)
 	}
 	slices.Sort(all)
 	return all

@@ -1,7 +1,6 @@
 package change
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -10,8 +9,12 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/harness/sim"
 	"rift/internal/base/lists"
+	"rift/internal/search/fix"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/guarantee"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
 )
@@ -37,80 +40,102 @@ func without(options map[string]string, names []string) map[string]string {
 	return fewer
 }
 
-// The limits of a comparison. A first one gives up on a failure that is rare or costly, since a
-// shrunk run fails more often and costs less.
+// The limits of a comparison. A first one soon gives up, since a shrunk run fails more often and
+// costs less.
 const (
-	finalTries = 100
-	finalCost  = 90 * time.Second
-	costlyRun  = 4 * time.Second
+	firstCost, finalCost = 8 * time.Second, 90 * time.Second
+	finalTries           = 200
+	triesPerFailure      = 3 // a first one ends if the change fails less often than that
 )
 
-// A comparison runs the same tries on both builds.
+// origins has the origin of a failure for each answer to whether the base has it.
+var origins = map[tally.Answer]finding.Origin{
+	tally.Undecided: finding.OriginUnknown, tally.Present: finding.AlreadyPresent, tally.Rarer: finding.MoreFrequent, tally.Absent: finding.Introduced,
+}
+
+// A comparison is the [fix.Subject] that asks whether the base has a failure of the change.
 type comparison struct {
 	*tries
 	Builds
-	original  history.Test
-	adapted   bool // the tries know how the base uses its files
-	identical bool // the base has the very same anomaly with the same seed
+	pool     *trial.Pool
+	original history.Test
+	save     func(finding.Baseline)
 }
 
 // Compare tries a run's failure on the base build: with the same seed, and if that passes, with
-// other timing on both builds. If the failure has a Baseline already, this comparison is the final
-// one, and gets more tries. The error is that of the context.
-func (b Builds) Compare(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Failure) (finding.Baseline, error) {
-	result, err := b.compare(ctx, p, run, f)
-	if err != nil {
-		result = finding.Baseline{Origin: finding.OriginUnknown, Obstacle: fmt.Sprintf("It could not be tried on both builds: %v.", err)}
-	}
-	result.Final = f.Baseline.Origin != "" || result.Origin != finding.OriginUnknown
-	return result, ctx.Err()
-}
-
-func (b Builds) compare(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Failure) (result finding.Baseline, err error) {
-	c := comparison{Builds: b, original: run.Test}
+// other timing on both builds. If the failure has a Baseline already, this comparison continues
+// from it, is the final one, and gets more tries. It calls save with the counts after each.
+//
+// If the base has the failure too, milder lists tests that may show a new bug behind the old one.
+// The error is that of the context.
+func (b Builds) Compare(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Failure, save func(finding.Baseline)) (result finding.Baseline, milder []history.Test, err error) {
+	c := comparison{Builds: b, pool: p, original: run.Test, save: save}
+	c.original.Brief.Known = nil
 	pattern, err := replay.Pattern(run)
 	if err == nil {
 		c.tries, err = newTries(p, pattern, f)
 	}
-	if err != nil {
-		return result, err
+	identical := false
+	if err == nil {
+		result, identical, err = c.compare(ctx, run)
 	}
-	c.original.Brief.Known = nil
-	same, shown, err := c.run(ctx, b.ForBase(c.original), *b.Base)
+	if err != nil {
+		result = finding.Baseline{Origin: finding.OriginUnknown, Obstacle: fmt.Sprintf("It could not be tried on both builds: %v.", err)}
+	} else if result.Excuses() {
+		milder = b.milder(pattern, len(run.Holds) > 0, identical)
+	}
+	result.Final = f.Baseline.Origin != "" || result.Origin != finding.OriginUnknown
+	result.Cost = f.Baseline.Cost + history.Duration(p.Spent())
+	return result, milder, ctx.Err()
+}
+
+// compare also reports whether the base has the very same anomaly with the same seed.
+func (c *comparison) compare(ctx context.Context, run *history.Run) (result finding.Baseline, identical bool, err error) {
+	f := c.failure
+	same, fails, err := c.onBase(ctx, c.pool, c.original, f.Want())
 	switch {
-	case shown == trial.Failed:
-		c.identical = slices.ContainsFunc(finding.Anomalies(same.Report, f.Symptom), func(a checker.Anomaly) bool { return slices.Contains(f.Story, a.Summary) })
-		return c.behindOldBug(ctx, run, pattern, finding.Baseline{Origin: finding.AlreadyPresent})
-	case f.Baseline.Origin == "" && trial.Cost(run) > costlyRun && run.Test.Cluster == history.Simulated:
-		return finding.Baseline{Origin: finding.OriginUnknown, Obstacle: "The base build passes with the same seed, and nothing more was tried."}, nil
+	case fails:
+		identical = slices.ContainsFunc(finding.Anomalies(same.Report, f.Symptom), func(a checker.Anomaly) bool { return slices.Contains(f.Story, a.Summary) })
+		return finding.Baseline{Origin: finding.AlreadyPresent}, identical, nil
 	case err != nil && run.Test.NamesHolds(): // the base may lack the function
 		c.anywhere, err = true, nil
 	case err == nil && usesOtherFiles(run, same.Run):
-		if c.adapted, err = true, c.Study(ctx, run, &b.Own); err == nil && len(b.Added) == 0 {
-			_, err = c.Around(ctx, b.Base, same.Run)
+		if err = c.Study(ctx, run, &c.Own); err == nil && len(c.Added) == 0 {
+			_, err = c.Around(ctx, c.Base, same.Run)
 		}
 	}
 	if err == nil {
-		result, err = c.measure(ctx, f.Baseline.Origin != "")
-	}
-	if result.Excuses() && !c.adapted {
-		return c.behindOldBug(ctx, run, pattern, result)
+		result, err = c.measure(ctx, f.Baseline)
 	}
 	if err != nil || !result.Blames() || c.held() == nil {
-		return result, err
+		return result, false, err
 	}
-	c.anywhere = true // the change may only have moved an old race into another function
-	elsewhere, err := c.measure(ctx, false)
+	c.anywhere, c.save = true, func(finding.Baseline) {} // the change may only have moved an old race into another function
+	elsewhere, err := c.measure(ctx, finding.Baseline{})
 	if elsewhere.Excuses() {
 		result.Origin, result.Obstacle = finding.OriginUnknown, "The base build has a race with the same symptom, but in another function."
 	}
-	return result, err
+	return result, false, err
 }
 
-// BaseHas reports whether the base build fails a test with a symptom.
-func (b Builds) BaseHas(ctx context.Context, p *trial.Pool, t history.Test, s finding.Symptom) bool {
-	made, err := p.Run(ctx, replay.Of(b.ForBase(t), *b.Base))
-	return err == nil && resultOf(made, s) == trial.Failed
+// onBase runs a test on the base build, and reports whether that has a failure. The run ends at its
+// first violation if that can be enough; only final reads show that a write is lost.
+func (b Builds) onBase(ctx context.Context, p *trial.Pool, test history.Test, w finding.Want) (made trial.Outcome, fails bool, err error) {
+	t := replay.Of(b.ForBase(test), *b.Base)
+	for t.EndEarly = w.Breaks != guarantee.Durability; ; t.EndEarly = false {
+		if made, err = p.Run(ctx, t); err != nil {
+			return made, false, err
+		}
+		if result, _ := finding.Judge(made.Run, made.Report, w); result == tally.Failed || !sim.EndedEarly(made.Run.Phases) {
+			return made, result == tally.Failed, nil
+		}
+	}
+}
+
+// BaseHas reports whether the base build fails a test with a failure.
+func (b Builds) BaseHas(ctx context.Context, p *trial.Pool, t history.Test, w finding.Want) bool {
+	_, fails, _ := b.onBase(ctx, p, t, w) // an error shows nothing
+	return fails
 }
 
 // usesOtherFiles reports whether a fault of a run waited for a file that another run never used.
@@ -121,55 +146,37 @@ func usesOtherFiles(run, other *history.Run) bool {
 	})
 }
 
-// measure runs tries on both builds until they decide, or are unlikely to.
-func (c *comparison) measure(ctx context.Context, final bool) (finding.Baseline, error) {
-	const triesPerFailure = 3
-	b := finding.Baseline{Origin: finding.OriginUnknown}
-	skipped := 0
-	if final { // the first tries still count, so they must not be repeated
-		b.Own, b.Base, skipped = c.failure.Baseline.Own, c.failure.Baseline.Base, finalTries
+// Timing implements [fix.Subject]. If the run's faults were generated, every other try generates
+// them anew, since the recorded ones may hit the wrong nodes.
+func (c *comparison) Timing(n int, onBase bool) (history.Test, error) {
+	test, err := c.tries.Timing(n, onBase)
+	if generated := c.original; generated.Plan == "" && len(generated.Nemesis) > 0 && n%2 == 0 {
+		generated.Seed, generated.Branch = test.Seed, nil
+		test = generated
 	}
-	promising := func(n int) bool {
-		return n <= finalTries && (n <= triesPerFailure*(1+b.Own.Failed) || final && c.pool.Spent() < finalCost)
+	if onBase {
+		test = c.ForBase(test)
 	}
-	all := c.variants()
-	for n := 1; b.Origin == finding.OriginUnknown && promising(n); n++ {
-		v := all.next(b)
-		own, base, err := c.pair(ctx, skipped+n, *v)
-		if err != nil {
-			return b, err
-		}
-		v.learn(own, base)
-		count(&b.Own, own)
-		count(&b.Base, base)
-		b.Origin = originOf(b.Own, b.Base)
-	}
-	return b, nil
+	return test, err
 }
 
-// pair runs the nth try on both builds.
-func (c *comparison) pair(ctx context.Context, n int, v variant) (own, base trial.Result, err error) {
-	ownTest, ownErr := c.nth(n, false)
-	baseTest, baseErr := c.nth(n, c.adapted)
-	if err := cmp.Or(ownErr, baseErr); err != nil {
-		return own, base, err
-	}
-	if generated := c.original; v.generates {
-		generated.Seed, generated.Branch = ownTest.Seed, nil
-		ownTest, baseTest = generated, generated
-	}
-	if v.plain {
-		ownTest, baseTest = c.plain(ownTest), c.plain(baseTest)
-	}
-	ownRun, own, ownErr := c.run(ctx, ownTest, c.Own)
-	baseRun, base, baseErr := c.run(ctx, c.ForBase(baseTest), *c.Base)
-	// A violation that both builds have has not hidden the failure from the one that shows it.
-	onlyOfBase := func(s finding.Symptom) bool { return !finding.Shows(ownRun.Report, s) }
-	if base == trial.FailedOtherwise && !slices.ContainsFunc(finding.Symptoms(baseRun.Report), onlyOfBase) {
-		base = trial.Passed
-	}
-	if own == trial.FailedOtherwise {
-		own = trial.Passed
-	}
-	return own, base, cmp.Or(ownErr, baseErr)
+// measure continues with tries on both builds until they decide, or are unlikely to.
+func (c *comparison) measure(ctx context.Context, b finding.Baseline) (finding.Baseline, error) {
+	e := fix.Experiment{Subject: c, Pool: c.pool, Build: c.Base, Control: &c.Own, Earlier: fix.Counts{Build: b.Base, Control: b.Own}}
+	final, before, began := b.Origin != "", b, c.pool.Spent()
+	err := e.Run(ctx, finalTries, func(n fix.Counts) bool {
+		b = finding.Baseline{Origin: origins[tally.OfBase(n.Build, n.Control)], Own: n.Control, Base: n.Build, Cost: before.Cost + history.Duration(c.pool.Spent())}
+		ran, counted := n.Build.All()-before.Base.All(), n.Build.Tries-before.Base.Tries
+		if b.Origin != finding.OriginUnknown {
+			return true
+		}
+		if ran > 2*counted {
+			b.Obstacle = n.WhySkipped("the base build")
+		}
+		if c.save(b); final {
+			return time.Duration(b.Cost) >= finalCost || ran >= 2*triesPerFailure+3*counted
+		}
+		return c.pool.Spent()-began >= firstCost || ran >= triesPerFailure*(1+b.Own.Failed)
+	})
+	return b, err
 }

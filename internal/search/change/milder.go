@@ -8,7 +8,8 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/history/faultclass"
-	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/tally"
+	"rift/internal/search/replay"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
@@ -50,43 +51,24 @@ func (b Builds) plain(t history.Test) history.Test {
 	return t
 }
 
-// behindOldBug looks for a new bug in a run that the base fails too.
-// Bugs that stay open tend to need a race, unusual settings, large values or a disk fault, so it
-// compares the builds without those. It returns old unless that shows a difference.
-func (c *comparison) behindOldBug(ctx context.Context, run *history.Run, pattern history.Test, old finding.Baseline) (finding.Baseline, error) {
-	var milder []history.Test
-	plain := c.plain(pattern)
-	if !c.identical && (len(run.Holds) > 0 || !maps.Equal(plain.Options, pattern.Options)) {
+// milder returns the tests that may show a new bug in a run that the base fails too. Bugs that stay
+// open tend to need a race, unusual settings, large values or a disk fault, so they lack those.
+// If both builds had the very same anomaly, only the disk faults can have hidden another.
+func (b Builds) milder(pattern history.Test, held, identical bool) (all []history.Test) {
+	if intact, differs := withoutHarmToFiles(pattern); differs {
+		all = append(all, intact)
+	}
+	if plain := b.plain(pattern); !identical && (held || !maps.Equal(plain.Options, pattern.Options)) {
 		later := plain // it has other operations anyway, so one seed may miss the bug
 		later.Seed = runspec.LaterSeed(plain, 1)
-		milder = append(milder, plain, later)
+		all = append(all, plain, later)
 	}
-	if intact, differs := withoutHarmToFiles(pattern); differs {
-		milder = slices.Insert(milder, 0, intact)
-	}
-	for _, test := range milder {
-		if _, own, _ := c.run(ctx, test, c.Own); own != trial.Failed || c.BaseHas(ctx, c.pool, test, c.failure.Symptom) {
-			continue
-		}
-		t, err := newTries(c.pool, test, finding.Failure{Symptom: c.failure.Symptom})
-		if err != nil {
-			return old, err
-		}
-		other := comparison{tries: t, Builds: c.Builds, original: test}
-		result, err := other.measure(ctx, false)
-		if t.failure.Baseline = result; err == nil && result.Origin == finding.OriginUnknown && result.Own.Failed > 1 {
-			result, err = other.measure(ctx, true)
-		}
-		if result.Blames() || err != nil {
-			return result, err
-		}
-	}
-	return old, nil
+	return all
 }
 
 // hasOtherCause reports whether a test that a build has failed still fails without the disk faults
 // or the holds that a minimal failure needs.
-func (t *tries) hasOtherCause(ctx context.Context, test history.Test, b trial.Build) bool {
+func (t *tries) hasOtherCause(ctx context.Context, p *trial.Pool, test history.Test, b trial.Build) bool {
 	milder, differs := withoutHarmToFiles(test)
 	if !differs && len(t.failure.Held) > 0 {
 		milder.Holds, differs = []string{history.NoHolds}, true
@@ -94,6 +76,10 @@ func (t *tries) hasOtherCause(ctx context.Context, test history.Test, b trial.Bu
 	if !differs || !t.failure.Minimal {
 		return false
 	}
-	_, result, _ := t.run(ctx, milder, b) // an error shows no other cause
-	return result == trial.Failed
+	made, err := p.Run(ctx, replay.Of(milder, b))
+	if err != nil { // that shows no other cause
+		return false
+	}
+	result, _ := t.Classify(made)
+	return result == tally.Failed
 }

@@ -1,7 +1,6 @@
 package change
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -11,13 +10,15 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/search/fix"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
 )
 
-// reproducerFile is where a run directory keeps the result of [Meter.Measure].
+// reproducerFile is where a run directory keeps the result of [Measure].
 const reproducerFile = "reproducer.json"
 
 // ReproducerOf returns the test for a run's failure. It has a rate only if that has been measured.
@@ -32,37 +33,24 @@ func ReproducerOf(run *history.Run, f finding.Failure) (r ledger.Reproducer, err
 	return ledger.Reproducer{Test: t, Failure: f}, err
 }
 
-// A Meter measures failures on the build that had them.
-type Meter struct {
-	Pool   *trial.Pool
-	Build  trial.Build
-	Budget time.Duration // if not 0, no try begins once [trial.Pool.Spent] has reached it
-}
-
-// Measure is like [ReproducerOf], but finds out how often the run's own build fails that test.
-func (m Meter) Measure(ctx context.Context, run *history.Run, f finding.Failure) (ledger.Reproducer, error) {
-	const enough, usualLimit, patientLimit = 6, 30, 120
-	p, own, limit := m.Pool, m.Build, usualLimit
-	if m.Budget == 0 {
-		limit = patientLimit
-	}
+// Measure is like [ReproducerOf], but finds out how often the run's own build fails that test. If
+// budget is not 0, no try begins once [trial.Pool.Spent] has reached it.
+func Measure(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Failure, own trial.Build, budget time.Duration) (ledger.Reproducer, error) {
+	const enough, limit = 6, 120
 	r, err := ReproducerOf(run, f)
 	if err != nil || r.Rate.Failed >= enough || r.Rate.Tries >= limit {
 		return r, err
 	}
-	r.Rate = finding.Rate{}
 	t, err := newTries(p, r.Test, f)
 	if err == nil {
 		err = t.Study(ctx, run, &own)
 	}
-	for n := 1; err == nil && n <= limit && r.Rate.Failed < enough && (m.Budget == 0 || p.Spent() < m.Budget); n++ {
-		p.Showf("the build that has failed: try %d of at most %d", n, limit)
-		test, invalid := t.nth(n, false)
-		made, result, failed := t.run(ctx, test, own)
-		if count(&r.Rate, result); result == trial.Failed {
-			t.Narrow(made.Run)
-		}
-		err = cmp.Or(invalid, failed)
+	if err == nil {
+		err = (&fix.Experiment{Subject: t, Pool: p, Control: &own}).Run(ctx, limit, func(c fix.Counts) bool {
+			p.Showf("the build that has failed: try %d of at most %d", c.Control.Tries+1, limit)
+			r.Rate = c.Control
+			return r.Rate.Failed >= enough || budget > 0 && p.Spent() >= budget
+		})
 	}
 	if err == nil {
 		r.Bug, _ = json.Marshal(t.Bug())                                 // it has only plain values
@@ -73,113 +61,84 @@ func (m Meter) Measure(ctx context.Context, run *history.Run, f finding.Failure)
 
 // A Standard says how sure [Check] must be.
 type Standard struct {
-	// Present and Absent are the odds that it needs for those results.
-	Present, Absent float64
-	Tries           int // at most
-	// NeedsWork means that a pass counts only if the build did the work in which the bug lay.
-	NeedsWork bool
+	rule      tally.Rule
+	tries     int  // at most
+	needsWork bool // see tries
 }
 
-// The standards for an open finding, for one that was fixed, and for a commit of a bisection.
+// The standards for an open finding, for one that was fixed, and for a commit of a bisection. A
+// single failure keeps a finding open, but may be too little to blame a commit.
 var (
-	Open      = Standard{Present: 5, Absent: 1000, Tries: 100, NeedsWork: true}
-	Closed    = Standard{Present: 5, Absent: 10, Tries: 6}
-	Bisecting = Standard{Present: 500, Absent: 1000, Tries: 1200} // enough for one failure in 120
+	Open      = Standard{rule: tally.ByOdds(0, 1000), tries: 100, needsWork: true}
+	Closed    = Standard{rule: tally.ByOdds(0, 10), tries: 6}
+	Bisecting = Standard{rule: tally.ByOdds(500, 1000), tries: 1200} // enough for one failure in 120
 )
 
 // A Result says whether a build has a failure.
 type Result struct {
 	Verdict checker.Verdict // invalid if it has, and valid if it has not
 	Reason  string
-	Failing *history.Test // one that the build has failed; may be nil
+	// Failing is a test in which the build has that failure, or else another violation. It may be
+	// nil.
+	Failing *history.Test
 }
 
 // Check runs a reproducer on a build, with its own seed and then with other timing.
-func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Build, need Standard) (result Result, err error) {
-	const margin, rarerAnywhere, few = 0.8, 4, 6
+func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Build, need Standard) (Result, error) {
+	const rarerAnywhere, few = 4, 6
 	t, err := newTries(p, r.Test, r.Failure)
 	if err != nil {
-		return result, err
+		return Result{}, err
 	}
-	usual := margin * float64(r.Rate.Failed) / float64(r.Rate.Tries+2) // few tries may overstate it
-	if usual == 0 {                                                    // no number of passes would prove anything
-		need.Tries = min(need.Tries, few/2)
+	if t.needsWork = need.needsWork; r.Rate.Failed == 0 { // no number of passes would prove anything
+		need.tries = few / 2
 	}
-	var seen finding.Rate
-	var missed []string
-	var unreadable bool
-	for n := 0; n <= need.Tries && result.Verdict == checker.Unknown && n <= few+2*seen.Tries; n++ { // most must count
-		p.Showf("try %d; so far, %d have failed", n+1, seen.Failed)
-		test, err := t.nthOf(ctx, r, b, n)
-		if err != nil {
-			return result, err
-		}
-		made, shown, err := t.run(ctx, test, b)
-		switch {
-		case err != nil && ctx.Err() == nil && test.NamesHolds(): // the build may lack the function
-			if n > 0 {
-				t.anywhere, usual = true, usual/rarerAnywhere
-			}
-		case err != nil:
-			return result, err
-		case shown == trial.Failed && t.hasOtherCause(ctx, test, b):
-			result.Failing, shown = cmp.Or(result.Failing, &test), trial.FailedOtherwise
-		case shown == trial.Failed:
-			result.Failing = &test
-		case finding.Unreadable(made.Run, made.Report): // a later try may still show the failure
-			unreadable, shown = true, trial.Inconclusive
-		case made.Report.Verdict == checker.Invalid && finding.LacksFinalReads(made.Report): // another bug may hide it
-			shown = trial.Inconclusive
-		case shown == trial.Passed && need.NeedsWork && !t.anywhere && len(t.Missed(made.Run)()) > 0:
-			missed, shown = t.Missed(made.Run)(), trial.Inconclusive
-		}
-		if n > 0 || shown == trial.Failed { // any change may spoil the seed
-			count(&seen, shown)
-		}
-		result.Verdict = need.verdict(oddsOf(seen, usual))
+	e := fix.Experiment{Subject: t, Pool: p, Build: &b, Earlier: fix.Counts{Control: r.Rate}}
+	e.OtherCause = func(ctx context.Context, test history.Test) bool { return t.hasOtherCause(ctx, p, test, b) }
+	done := func(c fix.Counts) bool {
+		p.Showf("try %d; so far, %d have failed", c.Build.All()+1, c.Build.Failed)
+		return need.rule(c.Build, c.Control) != tally.Undecided || c.Build.Skipped >= few+2*c.Build.Tries
 	}
-	result.Reason = reasonOf(seen, r.Rate)
-	switch {
-	case result.Verdict != checker.Invalid && unreadable:
-		result.Verdict, result.Reason = checker.Unknown, "This build's final reads fail, so it may have lost that data."
-	case result.Verdict == checker.Unknown && len(missed) > 0:
-		result.Reason = fmt.Sprintf("This build never %s, which the failure needs.", missed[0])
+	if _, _, err = e.TrySeed(ctx, r.Test); err != nil && ctx.Err() == nil && r.Test.NamesHolds() {
+		err = nil // the build may lack that place
 	}
-	return result, nil
-}
-
-// nthOf returns a reproducer's own test for 0, and otherwise its nth try on a build. Before the
-// first of those, it looks at how that build uses its files.
-func (t *tries) nthOf(ctx context.Context, r ledger.Reproducer, b trial.Build, n int) (_ history.Test, err error) {
-	if n == 1 && r.Bug != nil {
+	if err == nil && r.Bug != nil && !done(e.Counts()) {
 		if err = json.Unmarshal(r.Bug, t.Bug()); err == nil {
-			_, err = t.Around(ctx, &b, nil)
+			_, err = t.Around(ctx, &b, nil) // it looks at how the build uses its files
 		}
 	}
-	if n == 0 || err != nil {
-		return r.Test, err
+	if err != nil {
+		return Result{}, err
 	}
-	return t.nth(n, r.Bug != nil)
+	if err = e.Run(ctx, need.tries, done); err != nil && ctx.Err() == nil && t.held() != nil { // the build may lack the function
+		t.anywhere, e.Earlier.Control.Tries = true, rarerAnywhere*(r.Rate.Tries+2)
+		err = e.Run(ctx, need.tries, done)
+	}
+	c := e.Counts()
+	result := resultOf(c, r.Rate, need.rule(c.Build, c.Control))
+	if result.Failing = e.Example(tally.Failed); result.Failing == nil {
+		result.Failing = e.Example(tally.Hidden)
+	}
+	return result, err
 }
 
-func (s Standard) verdict(odds float64) checker.Verdict {
+// resultOf words the answer of a check. before is the rate of the build that had the failure.
+func resultOf(c fix.Counts, before tally.Tally, answer tally.Answer) Result {
+	rates := fmt.Sprintf("This build fails %d of %d tries; the one with the bug failed %d of %d.", c.Build.Failed, c.Build.Tries, before.Failed, before.Tries)
+	if before.Tries == 0 {
+		rates = fmt.Sprintf("This build fails %d of %d tries, but it is not known how often the earlier one failed.", c.Build.Failed, c.Build.Tries)
+	}
 	switch {
-	case odds >= s.Present:
-		return checker.Invalid
-	case odds <= 1/s.Absent:
-		return checker.Valid
+	case answer == tally.Present:
+		return Result{Verdict: checker.Invalid, Reason: rates}
+	case c.Unreadable():
+		return Result{Reason: "This build's final reads fail, so it may have lost that data."}
+	case answer == tally.Absent:
+		return Result{Verdict: checker.Valid, Reason: rates}
+	case answer == tally.Rarer:
+		return Result{Reason: rates + " It may have a rarer form of the bug, or another with the same symptom."}
+	case c.Build.Skipped > c.Build.Tries:
+		return Result{Reason: c.WhySkipped("this build")}
 	}
-	return checker.Unknown
-}
-
-// reasonOf compares the rate of a build with that of the one on which the failure was found.
-func reasonOf(seen, before finding.Rate) string {
-	switch text := fmt.Sprintf("This build fails %d of %d tries", seen.Failed, seen.Tries); {
-	case seen.Tries == 0:
-		return "No try had a verdict on this failure; another bug may hide it."
-	case before.Tries == 0:
-		return text + ", but it is not known how often the earlier one failed."
-	default:
-		return text + fmt.Sprintf("; the one with the bug failed %d of %d.", before.Failed, before.Tries)
-	}
+	return Result{Reason: rates}
 }

@@ -17,6 +17,7 @@ import (
 	"rift/internal/prose"
 	"rift/internal/search/fix"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/judge"
@@ -29,11 +30,11 @@ import (
 // the new build, whose calls may differ. A test must pass under the schedules that fail the old
 // one.
 type Fix struct {
-	pool     *trial.Pool
-	test     history.Test // that the old build has failed
-	symptoms []finding.Symptom
-	program  history.Exec // of the new build
-	bug      struct {
+	pool    *trial.Pool
+	test    history.Test // that the old build has failed
+	wanted  []finding.Want
+	program history.Exec // of the new build
+	bug     struct {
 		Tests     []string       `json:"tests,omitempty"`     // that have failed
 		Ran       int            `json:"ran,omitempty"`       // how many tests ran
 		Skipped   *int           `json:"skipped,omitempty"`   // how many did not; earlier releases left it out
@@ -45,8 +46,8 @@ type Fix struct {
 	untested string // see [fix.Variations]
 }
 
-// NewFix returns the subject for a test that has had some symptoms, given the programs of a build.
-func NewFix(p *trial.Pool, t history.Test, symptoms []finding.Symptom, programs []history.Exec) (*Fix, error) {
+// NewFix returns the subject for a test that has had some failures, given the programs of a build.
+func NewFix(p *trial.Pool, t history.Test, wanted []finding.Want, programs []history.Exec) (*Fix, error) {
 	old := t.Exec
 	at := slices.IndexFunc(programs, func(e history.Exec) bool { return e.Name == old.Name || len(programs) == 1 })
 	if at < 0 {
@@ -63,7 +64,7 @@ func NewFix(p *trial.Pool, t history.Test, symptoms []finding.Symptom, programs 
 		e, _ = suite.Without(e, slices.Concat(old.Skipped, old.Ignored))
 	}
 	e.Name, e.Passes, e.Broken, e.Ignored, e.IgnoredCode, e.Only = old.Name, old.Passes, old.Broken, old.Ignored, old.IgnoredCode, old.Only
-	return &Fix{pool: p, test: t, symptoms: symptoms, program: e}, nil
+	return &Fix{pool: p, test: t, wanted: wanted, program: e}, nil
 }
 
 // Bug implements [fix.Subject].
@@ -85,7 +86,7 @@ func (f *Fix) Study(ctx context.Context, run *history.Run, _ *trial.Build) error
 	if f.bug.Ran = len(ran(run.Test.Exec, log)) + log.Unnamed; log.Partial {
 		f.bug.Ran = max(f.bug.Ran, 1) // the runner may have died in its first test
 	}
-	f.bug.Place, f.bug.Message = finding.Assertion(report, f.symptoms[0])
+	f.bug.Place, f.bug.Message = finding.Assertion(report, f.wanted[0].Symptom)
 	return nil
 }
 
@@ -140,11 +141,12 @@ func (f *Fix) Timing(n int, isNew bool) (history.Test, error) {
 // Classify implements [fix.Subject]. A test that is skipped or gone has not passed, and one that
 // fails another assertion has another violation. A fix may move an assertion or reword it, but not
 // both.
-func (f *Fix) Classify(made trial.Outcome) trial.Result {
-	result, log := trial.Classify(made.Report, f.symptoms), made.Tests
-	if result == trial.Failed && len(f.symptoms) == 1 && f.symptoms[0].IsTest() {
-		if place, message := finding.Assertion(made.Report, f.symptoms[0]); place != f.bug.Place && message != f.bug.Message {
-			return trial.FailedOtherwise
+func (f *Fix) Classify(made trial.Outcome) (tally.Result, string) {
+	result, why := finding.Judge(made.Run, made.Report, f.wanted...)
+	log := made.Tests
+	if result == tally.Failed && len(f.wanted) == 1 && f.wanted[0].IsTest() {
+		if place, message := finding.Assertion(made.Report, f.wanted[0].Symptom); place != f.bug.Place && message != f.bug.Message {
+			return tally.Hidden, "Another assertion fails."
 		}
 	}
 	missing := slices.ContainsFunc(f.bug.Tests, func(name string) bool {
@@ -156,10 +158,10 @@ func (f *Fix) Classify(made trial.Outcome) trial.Result {
 		}
 		return len(ran(&f.program, log))+log.Unnamed < f.bug.Ran || f.bug.Skipped != nil && log.Skipped() > *f.bug.Skipped
 	})
-	if result == trial.Passed && (missing || made.Report.Verdict != checker.Valid) {
-		return trial.Inconclusive
+	if result == tally.Passed && missing {
+		return tally.Inconclusive, "The test that had failed did not run."
 	}
-	return result
+	return result, why
 }
 
 // Around implements [fix.Subject].
@@ -180,8 +182,8 @@ func (f *Fix) Next() (fix.Variation, bool) {
 	}
 	run := f.states.run(i)
 	what := fmt.Sprintf("with the %s fault %s", strings.Join(run.Faults, " and "), run.Style)
-	return fix.Variation{Test: run.Test, What: what, Learn: func(made trial.Outcome, r trial.Result) {
-		if f.states.Learn(i, made.Run, false); r == trial.Inconclusive {
+	return fix.Variation{Test: run.Test, What: what, Learn: func(made trial.Outcome, r tally.Result) {
+		if f.states.Learn(i, made.Run, false); r == tally.Inconclusive {
 			f.untested = fmt.Sprintf("The new build has no verdict %s. %s", what, made.Report.Reason)
 		}
 	}}, true

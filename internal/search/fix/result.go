@@ -2,7 +2,7 @@ package fix
 
 import (
 	"rift/checker"
-	"rift/internal/search/trial"
+	"rift/internal/search/ledger/tally"
 )
 
 // An Outcome says whether a new build has fixed a bug.
@@ -41,42 +41,35 @@ func (o Outcome) headline() string {
 	return "? UNKNOWN"
 }
 
-// A Rate says how many of a build's tries with other timing had the bug's violation.
-type Rate struct {
-	Failed int `json:"failed"`
-	Tries  int `json:"tries"`
-}
-
 // A Result is what the test of a fix has shown.
 type Result struct {
 	Outcome Outcome `json:"outcome"`
 	Reason  string  `json:"reason"`
 	// SameSeed means that the new build has the bug's violation with the seed of the failing run.
-	SameSeed bool `json:"same_seed,omitempty"`
-	Old      Rate `json:"old"`
-	New      Rate `json:"new"`
+	SameSeed bool        `json:"same_seed,omitempty"`
+	Old      tally.Tally `json:"old"`
+	New      tally.Tally `json:"new"`
 	// Dir is a run of the new build with its violation, or if too few had a verdict, one without.
 	// It may be empty. Report is that run's.
 	Dir    string         `json:"dir,omitempty"`
 	Report checker.Report `json:"-"`
 }
 
-// result returns the result of the test, given its outcome.
-func (t *test) result(outcome Outcome, reason string) Result {
-	c := t.count()
-	r := Result{Outcome: outcome, Reason: reason, Old: Rate{c.oldFailed, c.oldTries}, New: Rate{c.failed, c.failed + c.passed}}
-	r.SameSeed = t.failedAtOnce
-	if caveat := t.Caveat(); outcome == Fixed && caveat != "" {
-		r.Reason += " " + caveat
+// result returns the result of the test; see [standing.decide].
+func (t *test) result(wanted int) Result {
+	s := t.standing()
+	r := Result{Old: s.Control, New: s.Build, SameSeed: t.sameSeed}
+	if r.Outcome, r.Reason = s.decide(wanted); r.Outcome == Fixed && t.Caveat() != "" {
+		r.Reason += " " + t.Caveat()
 	}
-	example := t.examples[trial.FailedOtherwise]
-	if outcome == NotFixed {
-		example = t.examples[trial.Failed]
-	} else if outcome == Unknown && c.whenUnreadable() != "" {
-		example = t.examples[trial.Unreadable]
-	} else if outcome == Unknown && c.inconclusive > c.passed {
-		example = t.examples[trial.Inconclusive]
+	shows := tally.Hidden
+	if r.Outcome == NotFixed {
+		shows = tally.Failed
+	} else if r.Outcome == Unknown && t.Example(tally.Unreadable) != nil {
+		shows = tally.Unreadable
+	} else if r.Outcome == Unknown && s.inconclusive() > s.Build.Passed() {
+		shows = tally.Inconclusive
 	}
-	r.Dir, r.Report = example.Dir, example.Report
+	r.Dir, r.Report = t.examples[shows].Dir, t.examples[shows].Report
 	return r
 }

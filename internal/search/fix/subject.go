@@ -1,11 +1,12 @@
 package fix
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/trial"
 )
 
@@ -23,8 +24,8 @@ type Subject interface {
 	Timing(n int, isNew bool) (history.Test, error)
 	// Around returns the variations for a new build, given its run with the same seed, if any.
 	Around(ctx context.Context, b *trial.Build, own *history.Run) (Variations, error)
-	// Classify returns what a trial shows about the bug.
-	Classify(trial.Outcome) trial.Result
+	// Classify returns what a trial shows about the bug; see [finding.Judge].
+	Classify(trial.Outcome) (_ tally.Result, why string)
 	// Missed returns a function that lists what the bug needs, and a run of the new build did not
 	// do. Each item completes "The build never ...". The list may get shorter with each Narrow.
 	Missed(*history.Run) func() []string
@@ -50,57 +51,43 @@ type Variations interface {
 type Variation struct {
 	Test  history.Test
 	What  string // how it differs: `with the kill fault before renaming "a"`
-	Learn func(trial.Outcome, trial.Result)
+	Learn func(trial.Outcome, tally.Result)
 }
 
 // tryAround runs the new build with the faults around those of the bug, until it has a violation.
-func (t *test) tryAround(ctx context.Context, all Variations) error {
+// tries is the limit of the last stage.
+func (t *test) tryAround(ctx context.Context, all Variations, tries int) error {
 	limit, exhaustive := t.Limits().Variations, t.Limits().Tries == 0
-	if t.old != nil && t.tries > 0 && t.tries < proof && !exhaustive { // so few cannot confirm a fix anyway
-		limit = t.tries
+	if t.Control != nil && tries < tally.Proof && !exhaustive { // so few cannot confirm a fix anyway
+		limit = tries
 	}
-	tried := 0
-	for t.tally.around > 0 || tried < alike {
+	for tried := 0; t.around > 0 || tried < alike; {
 		var some []Variation
-		var tests []history.Test
-		for len(some) < min(t.pool.Jobs, limit-tried) && !t.tally.violated() {
+		for len(some) < min(t.Pool.Jobs, limit-tried) && !t.standing().violated() {
 			v, ok := all.Next()
 			if !ok {
 				break
 			}
-			some, tests = append(some, v), append(tests, v.Test)
+			some = append(some, v)
 		}
 		if len(some) == 0 {
 			break
 		}
-		t.pool.Showf("other faults: try %d", tried+1)
-		outcomes, err := t.tryAll(ctx, t.new, tests)
-		for i := 0; i < len(outcomes) && err == nil && !t.tally.violated(); i, tried = i+1, tried+1 {
-			err = t.learn(ctx, some[i], outcomes[i])
+		t.Pool.Showf("other faults: try %d", tried+1)
+		made, err := t.runAll(ctx, t.Build, lists.Map(some, func(v Variation) history.Test { return v.Test }))
+		for i := 0; i < len(made) && err == nil && !t.standing().violated(); i, tried = i+1, tried+1 {
+			var result tally.Result
+			// The fix may be to refuse the very operation that the fault is aimed at.
+			if result, err = t.note(ctx, made[i], some[i].What); result == tally.Passed || result == tally.Untested {
+				result, t.around = tally.Passed, t.around+1
+			}
+			some[i].Learn(made[i].Outcome, result)
 		}
 		if err != nil {
 			return fmt.Errorf("run the new build: %w", err)
 		}
 	}
-	t.tally.untried, t.tally.spared = all.Left()
-	t.tally.exhausted = exhaustive && t.tally.untried == 0 && t.tally.around > 0
+	t.untried, t.spared = all.Left()
+	t.exhausted = exhaustive && t.untried == 0 && t.around > 0
 	return nil
-}
-
-// learn counts the outcome of a variation.
-func (t *test) learn(ctx context.Context, v Variation, made trial.Outcome) error {
-	result := t.Classify(made)
-	switch v.Learn(made, result); result {
-	case trial.Failed:
-		t.tally.failedWith = v.What
-	case trial.FailedOtherwise:
-		t.tally.otherWith = v.What
-	case trial.Unreadable:
-		t.tally.unreadableWith = cmp.Or(t.tally.unreadableWith, v.What)
-	case trial.Passed:
-		t.tally.around++
-	default:
-		return nil
-	}
-	return t.keep(ctx, result, made, v.Test)
 }

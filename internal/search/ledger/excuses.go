@@ -71,9 +71,9 @@ func excusesOf(s *Soak) (all []excuse) {
 			}
 		}
 		switch {
-		case e.shown && e.retries.passed+e.retries.failed > 0, !s.isCurrent(r) && e.retries.failed == 0:
+		case e.shown && e.retries.Tries > 0, !s.isCurrent(r) && e.retries.Failed == 0:
 			e.status = NotPromised
-		case e.retries.failed == 0, needsLostData(Troubles(r)[e.Index]) && e.classes.Has(faultclass.Power): // the retry has another bug
+		case e.retries.Failed == 0, needsLostData(Troubles(r)[e.Index]) && e.classes.Has(faultclass.Power): // the retry has another bug
 			e.status = CauseUnknown
 		}
 	}
@@ -93,7 +93,7 @@ func newExcuse(r Run, index int, repeated repeats) excuse {
 		faults, e.traced = faults|v.Faults, e.traced && v.Traced != 0 && v.Traced&^r.Unpromised == 0
 	}
 	e.classes = faults & r.Unpromised
-	e.experiment = repeated.experiment(Retry{Run: r.Number, Faults: faults.Widened() &^ r.Unpromised, Promised: true}, e.harm)
+	e.experiment = repeated.experiment(Retry{Run: r.Number, Faults: faults.Widened() &^ r.Unpromised, Promised: true}, f)
 	return e
 }
 
@@ -129,7 +129,7 @@ func NextToSettle(s *Soak) (next []Retry) {
 	for _, e := range s.unsettled() {
 		q := question{e.harm, e.classes}
 		retry, open := e.next()
-		if open && !e.isBusy() && (e.retries.passed == 0 || tries[q] < maxExperiments) {
+		if open && !e.isBusy() && (e.retries.Passed() == 0 || tries[q] < maxExperiments) {
 			next = append(next, retry)
 		}
 		if tries[q]++; open || e.isBusy() {
@@ -150,5 +150,5 @@ func (s *Soak) whyUnsettled() string {
 	if _, open := e.next(); open {
 		return text + " Resume the soak to test that."
 	}
-	return fmt.Sprintf("%s The failure recurred in %d of %s with them. If they are the cause, list its symptom with --known.", text, e.controls.failed, plural.Count(e.controls.begun, "run"))
+	return fmt.Sprintf("%s The failure recurred in %d of %s with them. If they are the cause, list its symptom with --known.", text, e.controls.Failed, plural.Count(e.controls.begun, "run"))
 }

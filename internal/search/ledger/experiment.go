@@ -1,11 +1,11 @@
 package ledger
 
 import (
-	"slices"
-
+	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/ledger/guarantee"
+	"rift/internal/search/ledger/tally"
 )
 
 // A Retry says that a run repeats one that has failed, with only some classes of its faults.
@@ -27,12 +27,14 @@ type experiment struct {
 	retries, controls trials
 }
 
-// trials counts some runs of an experiment. Those without a verdict have neither passed nor failed.
-type trials struct{ begun, running, passed, failed int }
+// trials counts some runs of an experiment.
+type trials struct {
+	tally.Tally
+	begun, running int
+}
 
 // The limits of an experiment.
 const (
-	significance            = 0.01
 	maxControls, maxRetries = 10, 20
 	// It ends early if so many controls have all passed, or so many retries all lack a verdict.
 	maxFruitless = 4
@@ -51,50 +53,42 @@ func repeatsOf(s *Soak) repeats {
 	return all
 }
 
-// experiment returns the state of the one that begins with a retry, for failures with some harm.
-func (all repeats) experiment(retry Retry, harm string) experiment {
+// experiment returns the state of the one that begins with a retry, for a failure.
+func (all repeats) experiment(retry Retry, f finding.Failure) experiment {
 	e := experiment{retry: retry}
 	for _, r := range all[retry.Run] {
 		switch {
 		case r.Retry.Control:
-			e.controls.add(r, harm)
+			e.controls.add(r, f)
 		case r.Retry.Promised == retry.Promised && (retry.Promised || r.Retry.Faults == retry.Faults):
-			e.retries.add(r, harm)
+			e.retries.add(r, f)
 		}
 	}
 	return e
 }
 
-func (t *trials) add(r *Run, harm string) {
-	switch t.begun = max(t.begun, r.Retry.Attempt+1); {
-	case !r.Ended():
+func (t *trials) add(r *Run, f finding.Failure) {
+	if t.begun = max(t.begun, r.Retry.Attempt+1); r.Ended() {
+		t.Add(finding.JudgeRecorded(Troubles(*r), Checked(*r), f))
+	} else {
 		t.running++
-	case slices.ContainsFunc(Troubles(*r), func(f finding.Failure) bool { return finding.Harm(f) == harm }):
-		t.failed++
-	case Checked(*r):
-		t.passed++
 	}
 }
 
-// proven reports whether chance cannot explain that only controls have failed, by Fisher's exact
-// test. Four failing controls and five passing retries are enough.
+// proven reports whether the failure has been shown to need the faults that the retries lack.
 func (e experiment) proven() bool {
-	chance, controls := 1.0, e.controls.failed+e.controls.passed
-	for i := range e.controls.failed {
-		chance *= float64(controls-i) / float64(controls+e.retries.passed-i)
-	}
-	return e.retries.failed == 0 && chance <= significance
+	return tally.OfCause(e.retries.Tally, e.controls.Tally) == tally.Absent
 }
 
 // next returns the experiment's next run. It returns false if the experiment is over.
 func (e experiment) next() (Retry, bool) {
 	r, c := e.retries, e.controls
 	switch {
-	case r.failed > 0, e.proven(), r.begun >= maxRetries, r.passed == 0 && r.begun >= maxFruitless, c.failed == 0 && c.begun >= maxFruitless:
+	case r.Failed > 0, e.proven(), r.begun >= maxRetries, r.Passed() == 0 && r.begun >= maxFruitless, c.Failed == 0 && c.begun >= maxFruitless:
 		return Retry{}, false
-	case r.passed > 0 && c.begun < maxControls && (c.failed < 2 || r.passed > c.begun+c.passed):
+	case r.Passed() > 0 && c.begun < maxControls && (c.Failed < 2 || r.Passed() > c.begun+c.Passed()):
 		return Retry{Run: e.retry.Run, Control: true, Attempt: c.begun}, true
-	case c.begun >= maxControls && c.failed < maxFruitless:
+	case c.begun >= maxControls && c.Failed < maxFruitless:
 		return Retry{}, false
 	}
 	e.retry.Attempt = r.begun
@@ -106,6 +100,11 @@ func (e experiment) isBusy() bool { return e.retries.running+e.controls.running 
 
 // maxExperiments is on how many runs one question is tested.
 const maxExperiments = 4
+
+// failureOf returns the failure of a case.
+func failureOf(s *Soak, c guarantee.Case) finding.Failure {
+	return lists.First(Troubles(RunOf(s, c.Run)), func(f finding.Failure) bool { return finding.Harm(f) == c.Harm })
+}
 
 // NextToClear returns the runs that may show that a violation needs more than some milder class,
 // whose cell cannot hold until then.
@@ -121,7 +120,7 @@ func NextToClear(s *Soak) (next []Retry) {
 		if len(c.Suspects) == 0 || c.Excused() || c.Tentative || c.Misbehaviour || c.Faults.Class() != c.Class() || RunOf(s, c.Run).Retry.Control || tries[q] >= maxExperiments {
 			continue
 		}
-		e := all.experiment(Retry{Run: c.Run, Faults: c.Faults.Only(c.Suspects[len(c.Suspects)-1])}, c.Harm)
+		e := all.experiment(Retry{Run: c.Run, Faults: c.Faults.Only(c.Suspects[len(c.Suspects)-1])}, failureOf(s, c))
 		retry, open := e.next()
 		if tries[q]++; open || e.isBusy() {
 			tries[q] = maxExperiments

@@ -23,7 +23,7 @@ func Cases(s *Soak) (cases []guarantee.Case) {
 				if r.Retry.Control || r.Retry.Attempt > 0 || !r.Ended() || Unfinished(*r) {
 					continue
 				}
-				if c.Retried = append(c.Retried, r.Retry.Faults.Class()); repeated.experiment(r.Retry, c.Harm).proven() {
+				if c.Retried = append(c.Retried, r.Retry.Faults.Class()); repeated.experiment(r.Retry, failureOf(s, c)).proven() {
 					c.Cleared = lists.AddOnce(c.Cleared, append(r.Retry.Faults.Widened().List(), faultclass.None)...)
 				}
 			}

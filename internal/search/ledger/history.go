@@ -13,6 +13,7 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/ledger/guarantee"
+	"rift/internal/search/ledger/tally"
 )
 
 // A Trend says what has become of a finding since the earlier soaks.
@@ -33,7 +34,7 @@ type Reproducer struct {
 	Failure finding.Failure `json:"failure"`
 	// Rate is that of the build which had the failure, and Bug what its tries had in common. Both
 	// are zero until they are measured.
-	Rate finding.Rate    `json:"rate,omitzero"`
+	Rate tally.Tally     `json:"rate,omitzero"`
 	Bug  json.RawMessage `json:"bug,omitempty"`
 }
 
@@ -140,7 +141,7 @@ func (s *Soak) Follow(earlier *Soak) {
 
 // asEarlier returns one of the soak's findings as the next soak remembers it.
 func (s *Soak) asEarlier(g Group) EarlierFinding {
-	e := EarlierFinding{Key: Key(g), Title: g.Title, Names: []string{g.ID}, Symptoms: g.Symptoms, Settings: Settings(s), Options: s.Options}
+	e := EarlierFinding{Key: Key(g), Title: g.Title, Names: lists.AddOnce([]string{g.ID}, g.Example.Aliases...), Symptoms: g.Symptoms, Settings: Settings(s), Options: s.Options}
 	if g.ID == "" {
 		e.Names = strings.Split(g.What, CauseSeparator)
 	} else if g.Example.Minimal && g.Example.Cause == nil { // an earlier release has joined them

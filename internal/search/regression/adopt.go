@@ -126,7 +126,7 @@ func (a *adoption) newCase(ctx context.Context) (c Case, err error) {
 	case !mended:
 		c.Violation, c.Symptom = symptoms[0].Violation, symptoms[0]
 	case len(symptoms) > 0 && a.run.Test.Engine == history.Native:
-		return a.guard(ctx, file, symptoms)
+		return a.guard(ctx, file, finding.Wants(a.run, a.report))
 	}
 	c.Doc, err = c.check(ctx, a.pool, a.Program)
 	return c, err
@@ -163,9 +163,9 @@ func (a *adoption) isElsewhere(file string) bool {
 	return filepath.Base(runspec.FileInCheckout(a.run)) == filepath.Base(file) && !strings.HasPrefix(file, here+"/")
 }
 
-// guard returns the case that fails if a run's symptoms come back, once the new build has passed
+// guard returns the case that fails if a run's failures come back, once the new build has passed
 // it. It has as many tries as the old build would pass by a chance of 1 in 100.
-func (a *adoption) guard(ctx context.Context, file string, symptoms []finding.Symptom) (c Case, err error) {
+func (a *adoption) guard(ctx context.Context, file string, wanted []finding.Want) (c Case, err error) {
 	const minTries, maxTries = 6, 60
 	p, run := a.pool, a.run
 	t, err := pattern(run)
@@ -174,7 +174,7 @@ func (a *adoption) guard(ctx context.Context, file string, symptoms []finding.Sy
 	}
 	now := t
 	now.Exec = cmp.Or(a.fixed, t.Exec)
-	s, err := subject(ctx, p, t, symptoms, commandOf(now))
+	s, err := subject(ctx, p, t, wanted, commandOf(now))
 	if err != nil {
 		return c, err
 	}
@@ -188,7 +188,7 @@ func (a *adoption) guard(ctx context.Context, file string, symptoms []finding.Sy
 	if err != nil {
 		return c, err
 	}
-	c = Case{Doc: "Fixed: " + prose.Lead(a.report.Reason), Test: plain(s.Renew(t)), Fixed: symptoms, Tries: maxTries, Bug: m.Bug}
+	c = Case{Doc: "Fixed: " + prose.Lead(a.report.Reason), Test: plain(s.Renew(t)), Fixed: wanted, Tries: maxTries, Bug: m.Bug}
 	c.Test.SystemFile = file
 	if rate := m.Rate(); rate.Failed > 0 {
 		c.Tries = min(max(shrink.CleanRuns(rate.Failed, rate.Tries), minTries), maxTries)

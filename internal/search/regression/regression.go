@@ -42,11 +42,11 @@ type Case struct {
 	Violation history.Violation `json:"violation,omitzero"`
 	// Symptom is how that violation shows. Cases of earlier releases lack it.
 	Symptom finding.Symptom `json:"symptom,omitzero"`
-	// Fixed has the symptoms of the bug that a case without a Violation guards against. Such a case
+	// Fixed has the failures of the bug that a case without a Violation guards against. Such a case
 	// is a [fix.Guard], with Tries and Bug. Cases of earlier releases lack the Bug.
-	Fixed []finding.Symptom `json:"fixed,omitempty"`
-	Tries int               `json:"tries,omitempty"`
-	Bug   json.RawMessage   `json:"bug,omitempty"`
+	Fixed []finding.Want  `json:"fixed,omitempty"`
+	Tries int             `json:"tries,omitempty"`
+	Bug   json.RawMessage `json:"bug,omitempty"`
 }
 
 // Read reads a case. Errors name the file and the field.
@@ -106,34 +106,16 @@ func (c Case) check(ctx context.Context, p *trial.Pool, path string) (shown stri
 	if err != nil {
 		return "", err
 	}
-	if c.Test = s.Renew(c.Test); c.Tries > 0 {
-		return c.guard(ctx, p, b, s)
-	}
-	if c.Violation != (history.Violation{}) {
+	if c.Test = s.Renew(c.Test); c.Tries == 0 && c.Violation != (history.Violation{}) {
 		return c.reproduce(ctx, p, b)
 	}
-	made, err := p.Run(ctx, replay.Of(c.Test, *b))
-	if err == nil && made.Report.Verdict == checker.Unknown && c.Test.Exec != nil { // a shrunk run of a store is too short for a verdict
-		return "", &Failure{Verdict: checker.Unknown, Reason: made.Report.Reason}
-	}
-	if err != nil || made.Report.Verdict != checker.Invalid {
-		return made.Report.Reason, err
-	}
-	saved, err := p.Keep(ctx, replay.Of(c.Test, *b))
-	if err != nil {
-		fmt.Fprintf(p.Err, "rift: warning: cannot keep the run: %v\n", err)
-	}
-	return "", violated(made.Report, saved.Dir)
-}
-
-// guard checks that a fixed bug has not come back.
-func (c Case) guard(ctx context.Context, p *trial.Pool, b *trial.Build, s fix.Subject) (shown string, err error) {
 	result, err := fix.Guard{Test: c.Test, Subject: s, Bug: c.Bug, Tries: c.Tries}.Check(ctx, p, b)
 	switch verdict := result.Outcome.Verdict(); {
 	case err != nil:
 		return "", err
 	case verdict == checker.Invalid:
-		return "", violated(result.Report, result.Dir)
+		result.Reason = fmt.Sprintf("expected no violation, but found %v: %s", store.Violations(result.Report), result.Report.Reason)
+		fallthrough
 	case verdict == checker.Unknown:
 		return "", &Failure{Verdict: verdict, Reason: result.Reason, Dir: result.Dir}
 	}
@@ -180,11 +162,6 @@ type Failure struct {
 
 // Error returns the reason.
 func (f *Failure) Error() string { return f.Reason }
-
-func violated(report checker.Report, dir string) error {
-	reason := fmt.Sprintf("expected no violation, but found %v: %s", store.Violations(report), report.Reason)
-	return &Failure{Verdict: checker.Invalid, Reason: reason, Dir: dir}
-}
 
 // origin returns the files that a case has brought along, for the program at path. It is zero
 // unless the case was adopted without its system file.

@@ -15,19 +15,19 @@ import (
 	"rift/internal/search/trial/suite"
 )
 
-// SubjectOf returns the subject that tests a fix of a run with some symptoms. For a command, it
+// SubjectOf returns the subject that tests a fix of a run with some failures. For a command, it
 // builds c; if that is nil, the command stays the same.
-func SubjectOf(ctx context.Context, p *trial.Pool, run *history.Run, symptoms []finding.Symptom, c *suite.Command) (fix.Subject, error) {
+func SubjectOf(ctx context.Context, p *trial.Pool, run *history.Run, wanted []finding.Want, c *suite.Command) (fix.Subject, error) {
 	t, err := pattern(run)
 	if err != nil {
 		return nil, err
 	}
-	return subject(ctx, p, t, symptoms, c)
+	return subject(ctx, p, t, wanted, c)
 }
 
-func subject(ctx context.Context, p *trial.Pool, t history.Test, symptoms []finding.Symptom, c *suite.Command) (_ fix.Subject, err error) {
+func subject(ctx context.Context, p *trial.Pool, t history.Test, wanted []finding.Want, c *suite.Command) (_ fix.Subject, err error) {
 	if t.Exec == nil {
-		return nearby.New(p, t, symptoms)
+		return nearby.New(p, t, wanted)
 	}
 	programs := []history.Exec{*t.Exec}
 	if c != nil {
@@ -36,7 +36,7 @@ func subject(ctx context.Context, p *trial.Pool, t history.Test, symptoms []find
 			return nil, err
 		}
 	}
-	return commands.NewFix(p, t, symptoms, programs)
+	return commands.NewFix(p, t, wanted, programs)
 }
 
 // pattern returns a run's test with its faults as a plan, as those of a command always are.

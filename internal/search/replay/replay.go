@@ -185,7 +185,7 @@ func (r Replay) warnOfOtherOperations(run *history.Run, t trial.Trial) {
 func compare(made trial.Outcome, wanted []finding.Symptom) history.Replay {
 	return history.Replay{
 		Dir: made.Dir, Verdict: made.Report.Verdict.String(), Violations: store.Violations(made.Report),
-		Reproduced: trial.Classify(made.Report, wanted) == trial.Failed,
+		Reproduced: finding.Shows(made.Report, wanted...),
 	}
 }
 

@@ -21,7 +21,7 @@ const minBudget, maxBudget, optionsBudget = 8 * time.Second, 2 * time.Minute, 10
 // explain finds the options that the smallest run needs, compares it with runs that pass, and saves
 // the results. A soak does that only for the first example of a finding.
 func (s *Shrinker) explain(ctx context.Context, smallest trial.Outcome) error {
-	if s.Unexplained || !siblings.Possible(smallest.Run.Test) || ctx.Err() != nil || s.Soak != "" && !s.isNew(smallest) {
+	if s.ForBase || !siblings.Possible(smallest.Run.Test) || ctx.Err() != nil || s.Soak != "" && !s.isNew(smallest) {
 		return nil
 	}
 	pool, budget := s.Pool, maxBudget

@@ -18,6 +18,7 @@ import (
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/usage"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/judge"
@@ -44,9 +45,10 @@ type Options struct {
 	Findings []finding.Finding
 	// IsOld, if not nil, reports whether a base build fails a simulated candidate too. Such a one
 	// does not count, so that the search does not slip from a new bug to an old one.
-	IsOld func(context.Context, *trial.Pool, history.Test, finding.Symptom) bool
-	// Unexplained leaves out the comparison of the result with runs that pass.
-	Unexplained bool
+	IsOld func(context.Context, *trial.Pool, history.Test, finding.Want) bool
+	// ForBase means that the result is to be tried on a base build. It must then break the same
+	// guarantee, and is not compared with runs that pass.
+	ForBase bool
 	// Smaller proposes the smaller runs. If it is nil, package harness/shrink does.
 	Smaller func(*Search)
 }
@@ -58,6 +60,7 @@ type Shrinker struct {
 	spec    runspec.Spec
 	failure finding.Failure
 	symptom finding.Symptom // as the run itself shows it
+	wanted  finding.Want    // likewise
 	found   shrink.Found    // what the run itself shows of the violation
 
 	suspects finding.Suspects // among the soak's findings
@@ -84,7 +87,7 @@ func New(ctx context.Context, run *history.Run, s runspec.Spec, o Options) (*Shr
 	symptom := symptoms[max(0, o.Failure-1)]
 	failure := finding.Of(run, report)[max(0, o.Failure-1)]
 	shrinker := &Shrinker{Options: o, run: run, spec: s, failure: failure, symptom: symptom, found: evidence(run, report, symptom)}
-	if o.Soak != "" {
+	if shrinker.wanted = finding.Wants(run, report)[max(0, o.Failure-1)]; o.Soak != "" {
 		shrinker.suspects = finding.Suspect(run, failure, o.Findings)
 	}
 	shrinker.settled = failure.Minimal && failure.Shrunk == "." // an earlier search has done that
@@ -234,7 +237,13 @@ func caseKey(c shrink.Case) string {
 }
 
 // shows reports whether a run shows the failure that is being shrunk.
-func (s *Shrinker) shows(made trial.Outcome) bool { return finding.Shows(made.Report, s.symptom) }
+func (s *Shrinker) shows(made trial.Outcome) bool {
+	if s.ForBase || s.IsOld != nil {
+		result, _ := finding.Judge(made.Run, made.Report, s.wanted)
+		return result == tally.Failed
+	}
+	return finding.Shows(made.Report, s.symptom)
+}
 
 // trialOf returns the trial that a case stands for, or an error if that is invalid.
 func (s *Shrinker) trialOf(c shrink.Case) (trial.Trial, error) {

@@ -65,7 +65,7 @@ func (s *Shrinker) inSimulation(ctx context.Context) (checker.Verdict, error) {
 // simulate runs a candidate. Its report is empty if it has failed with an old bug.
 func (s *Shrinker) simulate(ctx context.Context, t trial.Trial) (trial.Outcome, error) {
 	made, err := s.Pool.Run(ctx, t)
-	if err == nil && s.IsOld != nil && s.shows(made) && s.IsOld(ctx, s.Pool, t.Test, s.symptom) {
+	if err == nil && s.IsOld != nil && s.shows(made) && s.IsOld(ctx, s.Pool, t.Test, s.wanted) {
 		made.Report = checker.Report{}
 	}
 	return made, err

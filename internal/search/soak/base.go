@@ -6,26 +6,35 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"time"
 
+	"rift/harness/history"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/trial"
 )
 
-// The soak of a change tries each failure on the base build at once, which usually takes one run.
-// If that decides nothing, it shrinks the failure, and compares the builds on the result.
+// The soak of a change tries each failure on the base build, which usually takes one run. If that
+// decides nothing, it shrinks the failure, and compares the builds on the result.
+
+// Failures that look like an old bug get at most one part in oldShare of the search's cost. The
+// others wait for its end.
+const oldShare = 3
 
 // blamed reports whether the change has been shown to cause a failure. The soak then ends.
 func (s *Soak) blamed() bool { return slices.ContainsFunc(s.Record.Failures, ledger.Blames) }
 
 // nextComparison returns the next job that helps to decide where a failure comes from.
 func (s *Soak) nextComparison() (job, bool) {
-	if ledger.Base(s.Record) == "" || s.blamed() || s.Record.Build.Mixed != "" {
+	if ledger.Base(s.Record) == "" || s.blamed() || s.Record.Build.Mixed != "" || s.grace.Err() != nil {
 		return job{}, false
 	}
-	open := lists.Filter(ledger.Uncompared(s.Record, !s.wanted()), func(p ledger.Place) bool { return s.shrinkingOf(p.Run) < 0 })
+	open := lists.Filter(ledger.Uncompared(s.Record, !s.wanted()), func(p ledger.Place) bool {
+		return s.shrinkingOf(p.Run) < 0 && (!s.looksOld(p) || !s.wanted() || s.affordsOld())
+	})
 	if p, ok := lists.Find(open, func(p ledger.Place) bool { return s.failureAt(p).Baseline.Origin == "" }); ok {
 		return s.compareJob(p), true
 	}
@@ -44,6 +53,32 @@ func (s *Soak) failureAt(p ledger.Place) finding.Failure {
 	return ledger.Troubles(*s.run(p.Run))[p.Index]
 }
 
+// looksOld reports whether the base has been shown to have a failure like one of the soak's.
+func (s *Soak) looksOld(p ledger.Place) bool {
+	f := s.failureAt(p)
+	return slices.ContainsFunc(s.Record.Runs, func(r ledger.Run) bool {
+		old := lists.Filter(ledger.Troubles(r), func(other finding.Failure) bool { return other.Baseline.Excuses() })
+		return finding.JudgeRecorded(old, false, f) == tally.Failed
+	})
+}
+
+// affordsOld reports whether comparisons, and the runs and the shrinking for them, are within their
+// share of the soak's cost.
+func (s *Soak) affordsOld() bool {
+	compared, searched := time.Duration(s.Record.Shrinking), time.Duration(0)
+	for _, r := range s.Record.Runs {
+		for _, f := range ledger.Troubles(r) {
+			compared += time.Duration(f.Baseline.Cost)
+		}
+		if r.Source == RecheckSource {
+			compared += costOf(r)
+		} else {
+			searched += costOf(r)
+		}
+	}
+	return oldShare*compared < compared+searched
+}
+
 // isWorthDeciding reports whether it is time for the final comparison of a failure. One that is
 // rare or looks like an old bug waits for the end of the search, which may yet find a clearer case.
 // After a few comparisons without a result, the verdict is unknown anyway.
@@ -52,32 +87,51 @@ func (s *Soak) isWorthDeciding(p ledger.Place) bool {
 	if lists.Count(all, func(f finding.Failure) bool { return f.Baseline.Final && f.Baseline.Origin == finding.OriginUnknown }) >= maxAttempts {
 		return false
 	}
-	rate := s.failureAt(p).Baseline.Own
-	looksOld := slices.ContainsFunc(all, func(f finding.Failure) bool { return f.Baseline.Excuses() && f.Like(s.failureAt(p).Symptom) })
-	return !looksOld && rate.Tries == 0 || rate.Failed > 1 || !s.wanted()
+	b := s.failureAt(p).Baseline
+	return b.Own.Failed > b.Base.Failed+1 || !s.looksOld(p) && b.Own.Failed > b.Base.Failed || !s.wanted()
 }
 
 // compareJob returns the job that tries a failure on the base build.
 func (s *Soak) compareJob(p ledger.Place) job {
 	run, f := *s.run(p.Run), s.failureAt(p)
-	s.shrinking = append(s.shrinking, shrinking{Place: p, repeats: true})
-	return job{purpose: "comparison", of: run, mustFinish: true, do: func(ctx context.Context, pool *trial.Pool) func() error {
+	s.shrinking = append(s.shrinking, shrinking{Place: p, repeats: true, compares: true})
+	record := func(b finding.Baseline) error {
+		run := *s.run(p.Run)
+		run.Failures, run.Misbehaviour = slices.Clone(run.Failures), slices.Clone(run.Misbehaviour)
+		ledger.Troubles(run)[p.Index].Baseline = b
+		return s.ledger.Append(ledger.Entry{Run: &run})
+	}
+	return job{purpose: "comparison", of: run, ends: afterGrace, do: func(ctx context.Context, pool *trial.Pool) func() error {
 		made := salvage(ctx, filepath.Join(s.folder(&run), f.Shrunk))
-		result, interrupted := s.plan.Builds.Compare(ctx, pool, made.Run, f)
+		result, milder, interrupted := s.plan.Builds.Compare(ctx, pool, made.Run, f, func(b finding.Baseline) {
+			s.events <- func() error { return record(b) }
+		})
 		return func() error {
-			if s.release(p.Run); interrupted != nil { // it is tried again when the soak is resumed
+			s.release(p.Run)
+			if s.unreviewed++; interrupted != nil { // a resumed soak continues from its counts
 				return nil
 			}
-			run.Failures, run.Misbehaviour = slices.Clone(run.Failures), slices.Clone(run.Misbehaviour)
-			if ledger.Troubles(run)[p.Index].Baseline = result; result.Final {
+			if result.Final {
 				s.Pool.Print(func() {
 					fmt.Fprintf(s.Pool.Out, "run %-4d %s: %s\n", p.Run, result.Origin, terminal.Escape(result.String()))
 				})
 			}
-			s.unreviewed++
-			return s.ledger.Append(ledger.Entry{Run: &run})
+			if run.Source != RecheckSource && (!s.looksOld(p) || s.wanted() && s.affordsOld()) {
+				s.addMilder(p.Run, milder)
+			}
+			return record(result)
 		}
 	}}
+}
+
+// addMilder queues the milder forms of a run that the base fails too, as far as they are valid.
+func (s *Soak) addMilder(of int, tests []history.Test) {
+	for _, t := range tests {
+		if run, err := s.plan.RunOf(t); err == nil {
+			run.Source, run.Style = RecheckSource, fmt.Sprint("milder form of run ", of)
+			s.plan.First = append(s.plan.First, *run)
+		}
+	}
 }
 
 // release notes that no job works on a run any longer.

@@ -18,11 +18,29 @@ func (s *Soak) overtime() bool {
 	return limited && left <= 0
 }
 
-// untilTimeUp returns a context that ends when the soak's time does. The caller must count that
-// time from the same instant, or it would start further runs that are stopped at once.
-func (s *Soak) untilTimeUp(ctx context.Context, from time.Time) (context.Context, context.CancelFunc) {
+// An end says when a job is stopped.
+type end int
+
+const (
+	atTime     end = iota // when the soak's time is up
+	afterGrace            // as long again after that, and at least minGrace
+	whenDone              // never, since the verdict needs it
+)
+
+const minGrace = 5 * time.Minute
+
+func endIf(mustFinish bool) end {
+	if mustFinish {
+		return whenDone
+	}
+	return atTime
+}
+
+// untilTimeUp returns a context that ends some time after the soak's is up. The caller must count
+// that time from the same instant, or it would start further runs that are stopped at once.
+func (s *Soak) untilTimeUp(ctx context.Context, from time.Time, more time.Duration) (context.Context, context.CancelFunc) {
 	if left, limited := s.timeLeft(); limited {
-		return context.WithDeadline(ctx, from.Add(left))
+		return context.WithDeadline(ctx, from.Add(max(0, left)+more))
 	}
 	return context.WithCancel(ctx)
 }

@@ -26,7 +26,7 @@ func (s *Soak) next() (run Run, number int, mustFinish bool, err error) {
 	}
 	for len(s.plan.First) > 0 {
 		run, s.plan.First = s.plan.First[0], s.plan.First[1:]
-		if run.Recheck != "" || slices.ContainsFunc(ledger.Unconfirmed(r), func(test string) bool { return slices.Contains(run.Confirms, test) }) {
+		if run.Source == RecheckSource || slices.ContainsFunc(ledger.Unconfirmed(r), func(test string) bool { return slices.Contains(run.Confirms, test) }) {
 			return run, number, true, nil
 		}
 	}
@@ -89,7 +89,7 @@ func (s *Soak) nextRun() (job, error) {
 	entry := run.Entry(number)
 	entry.Command, entry.Started, entry.Build = run.Command(inputs), time.Now(), s.Record.Build.Digest
 	s.running++
-	return job{purpose: "branch", of: entry, mustFinish: mustFinish, do: func(ctx context.Context, pool *trial.Pool) func() error {
+	return job{purpose: "branch", of: entry, ends: endIf(mustFinish), do: func(ctx context.Context, pool *trial.Pool) func() error {
 		var made trial.Outcome
 		var err error
 		if t.Test.Plan != "" && t.Test.Exec == nil || len(t.Test.Ops) > 0 || len(t.Test.KnownPoints) > 0 {

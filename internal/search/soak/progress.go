@@ -2,6 +2,7 @@ package soak
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"rift/harness/history"
@@ -23,7 +24,10 @@ func (s *Soak) showProgress(end time.Time) {
 		line += "  " + plural.Count(max(0, r.Wanted-r.Counts.Ended()), "run") + " left"
 	}
 	for _, one := range s.shrinking {
-		line += fmt.Sprint(map[bool]string{false: "  shrinking run ", true: "  repeating run "}[one.repeats], one.Run)
+		line += "  " + s.doing(one)
+	}
+	for _, what := range s.deciding {
+		line += "  " + terminal.Escape(what)
 	}
 	s.Pool.Show(func() string {
 		if !limited {
@@ -31,6 +35,26 @@ func (s *Soak) showProgress(end time.Time) {
 		}
 		return fmt.Sprintf("%s  %s left", line, max(0, time.Until(end)).Round(time.Second))
 	})
+}
+
+// doing says what a job does with a run.
+func (s *Soak) doing(one shrinking) string {
+	switch {
+	case one.compares && one.repeats:
+		b := s.failureAt(one.Place).Baseline
+		return fmt.Sprintf("does the base have run %d's failure? change %d/%d, base %d/%d", one.Run, b.Own.Failed, b.Own.Tries, b.Base.Failed, b.Base.Tries)
+	case one.compares:
+		return fmt.Sprintf("shrinking run %d to try it on the base", one.Run)
+	case one.repeats:
+		return fmt.Sprint("repeating run ", one.Run)
+	}
+	return fmt.Sprint("shrinking run ", one.Run)
+}
+
+// announce adds to the progress line, until done is called.
+func (s *Soak) announce(what string) (done func()) {
+	s.deciding = append(s.deciding, what)
+	return func() { s.deciding = slices.DeleteFunc(s.deciding, func(other string) bool { return other == what }) }
 }
 
 // isQuiet reports whether the progress line says enough about a run. It does for the many short

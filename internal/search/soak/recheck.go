@@ -27,7 +27,7 @@ type Recheck struct {
 	Do func(context.Context, *trial.Pool) (change.Result, *Run, error)
 }
 
-// RecheckSource is the source of the runs that rechecks return.
+// RecheckSource is the source of the runs that rechecks and comparisons with a base return.
 const RecheckSource = "rechecks"
 
 // openRechecks records the plan's rechecks, and drops those that were settled before a resume.
@@ -51,12 +51,14 @@ func (s *Soak) nextRecheck() (job, bool) {
 	}
 	c := s.plan.Rechecks[0]
 	s.plan.Rechecks = s.plan.Rechecks[1:]
-	return job{purpose: "recheck", of: ledger.Run{Simulated: true, Build: r.Build.Digest}, mustFinish: c.IsCase, do: func(ctx context.Context, pool *trial.Pool) func() error {
+	done := s.announce("rechecking " + c.Name)
+	return job{purpose: "recheck", of: ledger.Run{Simulated: true, Build: r.Build.Digest}, ends: endIf(c.IsCase), do: func(ctx context.Context, pool *trial.Pool) func() error {
 		result, run, err := c.Do(ctx, pool)
 		if c.Verdict, c.Reason = result.Verdict, result.Reason; err != nil {
 			c.Verdict, c.Reason = checker.Unknown, fmt.Sprintf("Its test could not run: %v.", err)
 		}
 		return func() error {
+			done()
 			r.Rechecks[slices.IndexFunc(r.Rechecks, func(other ledger.Recheck) bool { return other.Name == c.Name })] = c.Recheck
 			if run != nil {
 				run.Source, run.Recheck, run.Style = RecheckSource, c.Name, "recheck of "+c.Name
@@ -87,13 +89,13 @@ func addReproducers(dir string, r *ledger.Soak) {
 }
 
 // nextMeasurement returns the job that measures how often a shrunk finding shows, without which no
-// later soak could call it fixed. A young soak does that only towards its end.
+// later soak could call it fixed. A young soak does that only towards its end, or after it.
 func (s *Soak) nextMeasurement() (job, bool) {
-	const lastShare, leastBudget = 5, 1500 * time.Millisecond
+	const lastShare, leastBudget, mostBudget = 5, 3 * time.Second, time.Minute
 	r := s.Record
 	left, limited := s.timeLeft()
 	due := !s.wanted() || !ledger.IsYoung(r) || limited && left < time.Duration(r.Time)/lastShare
-	if s.plan.Builds == nil || s.plan.Builds.Base != nil || !due || s.overtime() || s.halted() {
+	if s.plan.Builds == nil || s.plan.Builds.Base != nil || !due || s.grace.Err() != nil || s.halted() {
 		return job{}, false
 	}
 	g, ok := lists.Find(r.Failures, func(g ledger.Group) bool {
@@ -109,9 +111,11 @@ func (s *Soak) nextMeasurement() (job, bool) {
 	for _, run := range r.Runs {
 		budget += costOf(run) / knownShare
 	}
-	return job{purpose: "measurement", of: ledger.Example(r, g), do: func(ctx context.Context, pool *trial.Pool) func() error {
-		one, err := change.Meter{Pool: pool, Build: s.plan.Builds.Own, Budget: budget}.Measure(ctx, salvage(ctx, filepath.Join(s.Dir, g.Dir)).Run, g.Example)
+	done := s.announce("measuring how often " + g.ID + " shows")
+	return job{purpose: "measurement", of: ledger.Example(r, g), ends: afterGrace, do: func(ctx context.Context, pool *trial.Pool) func() error {
+		one, err := change.Measure(ctx, pool, salvage(ctx, filepath.Join(s.Dir, g.Dir)).Run, g.Example, s.plan.Builds.Own, min(budget, mostBudget))
 		return func() error {
+			done()
 			if addReproducers(s.Dir, r); err == nil {
 				r.Reproducers[ledger.Key(g)] = one
 			} else {

@@ -34,7 +34,7 @@ func (s *Soak) hasNewSymptom(run ledger.Run) bool {
 func (s *Soak) nextRepeat(shrinks int) (next repeat, ok bool) {
 	s.repeats = slices.DeleteFunc(s.repeats, func(r repeat) bool {
 		at, listed := ledger.IndexOf(s.Record, r.number)
-		return !listed || !s.hasNewSymptom(s.Record.Runs[at]) || s.Record.Runs[at].Thinned || s.overtime() && !r.trial.Repeat.Of.Restored
+		return !listed || !s.hasNewSymptom(s.Record.Runs[at]) || s.Record.Runs[at].Thinned || (s.overtime() || s.blamed()) && !r.trial.Repeat.Of.Restored
 	})
 	at := slices.IndexFunc(s.repeats, func(r repeat) bool { return r.number == shrinks })
 	if at < 0 {
@@ -63,7 +63,7 @@ func (s *Soak) repeatJob(r repeat) job {
 	run := *s.run(r.number)
 	s.shrinking = append(s.shrinking, shrinking{Place: ledger.Place{Run: r.number}, repeats: true})
 	r.trial.Repeat.Later = false
-	return job{purpose: "confirmation", of: run, mustFinish: run.Unconfirmed, do: func(ctx context.Context, pool *trial.Pool) func() error {
+	return job{purpose: "confirmation", of: run, ends: endIf(run.Unconfirmed), do: func(ctx context.Context, pool *trial.Pool) func() error {
 		made, err := pool.Run(ctx, r.trial)
 		replaced := made.Dir != "" && made.Dir != r.trial.Repeat.Of.Dir
 		if replaced {

@@ -40,8 +40,9 @@ type shrinking struct {
 	ledger.Place
 	budget   time.Duration // of its cost
 	decides  bool          // the soak's exit code depends on it, so it must finish
+	first    bool          // see lacksID
 	compares bool          // its result is for the comparison with the base build
-	repeats  bool          // the run is only being repeated so far
+	repeats  bool          // the run is only being repeated so far, or tried on the base
 }
 
 // How much shrinking a failure is likely to show.
@@ -71,12 +72,18 @@ func (s *Soak) nextShrink() (next shrinking, ok bool) {
 		return next, false
 	}
 	budget := budgetFor(s.run(best.Run), best.attempts)
+	first := s.lacksID() && best.promise >= unfinished && !s.onRealNodes(*s.run(best.Run))
 	if s.blamed() { // someone is waiting for the verdict
 		budget = minBudget
-	} else if s.wanted() && s.Pool.Jobs < newShare { // or the other jobs pay for it meanwhile
+	} else if !first && s.wanted() && s.Pool.Jobs < newShare { // or the other jobs pay for it meanwhile
 		budget = min(budget, max(ledger.Allowance(r), minBudget))
 	}
-	return shrinking{Place: best.Place, budget: budget}, true
+	return shrinking{Place: best.Place, budget: budget, first: first}, true
+}
+
+// lacksID reports whether the soak of a store has no finding yet that a later one could call fixed.
+func (s *Soak) lacksID() bool {
+	return s.plan.Builds != nil && s.plan.Builds.Base == nil && !slices.ContainsFunc(s.Record.Failures, func(g ledger.Group) bool { return g.Example.Minimal })
 }
 
 // budgetFor returns what shrinking a failure of a run may cost, after some attempts at its finding.
@@ -110,7 +117,7 @@ func (s *Soak) affords(c candidate) bool {
 	switch {
 	case !s.wanted():
 		return c.promise == unexplained && s.blamed() || c.promise >= unfinished && !s.blamed() && used < max(searched/newShare, minBudget)
-	case c.promise != unexplained:
+	case c.promise != unexplained && !(c.promise == unfinished && s.lacksID()):
 		return allowed && !opening && !slices.ContainsFunc(sources, isUrgent) && used < searched/knownShare
 	case limited && left <= min(max(usualShrinkRuns*c.waiting, 2*expected), s.lastShrinkTime()):
 		return true
@@ -121,11 +128,11 @@ func (s *Soak) affords(c candidate) bool {
 }
 
 // lastShrinkTime returns how much of a soak's end may go to shrinking new failures. While it has
-// guarantees left to test, that is no more than their usual share.
+// guarantees left to test, that is their usual share, or enough to shrink and measure one.
 func (s *Soak) lastShrinkTime() time.Duration {
 	whole := time.Duration(s.Record.Time)
 	if slices.ContainsFunc(s.Record.Guarantees, guarantee.Cell.Open) {
-		return min(whole/2, max(whole/(newShare+1), minBudget))
+		return min(whole/2, max(whole/(newShare+1), 2*minBudget))
 	}
 	return whole / 2
 }
@@ -268,7 +275,7 @@ func (s *Soak) shrinkJob(one shrinking) job {
 		Budget: math.MaxInt64, Cost: one.budget, Trials: shrinker.DefaultTrials, Failure: one.Index + 1,
 		Soak: filepath.Base(s.Dir), Findings: s.Record.Findings(), Smaller: s.plan.Smaller,
 	}
-	if o.Unexplained = one.compares; ledger.Base(s.Record) != "" { // only the base can show that it is old
+	if o.ForBase = one.compares; ledger.Base(s.Record) != "" { // only the base can show that it is old
 		o.Findings = nil
 	}
 	if run.Failures[one.Index].Baseline.Origin == finding.Introduced && s.plan.Builds != nil {
@@ -280,8 +287,11 @@ func (s *Soak) shrinkJob(one shrinking) job {
 	if !s.onRealNodes(run) {
 		o.Trials = 2 // further seeds seldom change which faults are needed
 	}
-	purpose := map[bool]string{false: "shrink", true: "confirmation"}[one.decides]
-	return job{purpose: purpose, of: run, mustFinish: one.decides, do: func(ctx context.Context, pool *trial.Pool) func() error {
+	purpose, ends := map[bool]string{false: "shrink", true: "confirmation"}[one.decides], endIf(one.decides)
+	if one.compares || one.first {
+		ends = afterGrace
+	}
+	return job{purpose: purpose, of: run, ends: ends, do: func(ctx context.Context, pool *trial.Pool) func() error {
 		o.Pool = pool
 		err := shrink(ctx, s.folder(&run), o)
 		if ctx.Err() == nil { // or it is tried again when the soak is resumed

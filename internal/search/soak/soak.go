@@ -11,6 +11,7 @@
 package soak
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -47,19 +48,22 @@ type Soak struct {
 
 	lock       *os.File
 	ledger     *ledger.Ledger
-	files      contents          // of the build; nil if the record is not kept
-	plan       Plan              // its First has only the runs that are yet to begin
-	again      []ledger.Run      // unfinished runs from before the soak was resumed
-	symptoms   []finding.Symptom // one of each that the runs have had, apart from those in repeats
-	repeats    []repeat          // that have yet to begin
-	shrinking  []shrinking       // the failures that are being shrunk, of different runs
-	measured   []string          // the directories of the findings that have had a measurement
-	running    int               // runs in progress
-	passed     int               // how many of the part's first runs are known to have begun
-	errors     int               // how many runs in a row could not run, since this process began
-	unreviewed int               // results since the last review
-	reviewed   int               // how many runs the record listed after it last omitted some
-	latest     string            // the directory of the run that has ended last, until the next review
+	files      contents            // of the build; nil if the record is not kept
+	plan       Plan                // its First has only the runs that are yet to begin
+	again      []ledger.Run        // unfinished runs from before the soak was resumed
+	symptoms   []finding.Symptom   // one of each that the runs have had, apart from those in repeats
+	repeats    []repeat            // that have yet to begin
+	shrinking  []shrinking         // the failures that are being shrunk, of different runs
+	measured   []string            // the directories of the findings that have had a measurement
+	running    int                 // runs in progress
+	passed     int                 // how many of the part's first runs are known to have begun
+	deciding   []string            // what the rechecks and measurements in progress are doing
+	events     chan<- func() error // runs a function of a job where it may use the record
+	grace      context.Context     // ends with the jobs that end afterGrace
+	errors     int                 // how many runs in a row could not run, since this process began
+	unreviewed int                 // results since the last review
+	reviewed   int                 // how many runs the record listed after it last omitted some
+	latest     string              // the directory of the run that has ended last, until the next review
 }
 
 // Limits bound how many runs a soak has and keeps.

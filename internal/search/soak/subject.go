@@ -53,6 +53,8 @@ type Plan struct {
 	// Builds is nil unless the subject is a store whose failures can be tried on other builds.
 	Builds   *change.Builds
 	Rechecks []Recheck
+	// RunOf returns the run of a recorded test. It is nil if Builds is.
+	RunOf func(history.Test) (*Run, error)
 	// Program describes what the nodes run. Project is the directory of its source, or "" for the
 	// current one.
 	Program, Project string

@@ -84,9 +84,9 @@ func (s *Soak) open(ctx context.Context) (err error) {
 
 // A job is a run, its repetition, or the shrinking of one of its failures.
 type job struct {
-	purpose    string // of the trials in its pool
-	of         ledger.Run
-	mustFinish bool // even after the soak's time is up
+	purpose string // of the trials in its pool
+	of      ledger.Run
+	ends    end
 	// do has a goroutine of its own, and must not use the record. The function that it returns
 	// does.
 	do func(context.Context, *trial.Pool) func() error
@@ -99,9 +99,13 @@ func (s *Soak) runAll(ctx context.Context) (err error) {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	before, began, busy := time.Duration(s.Record.Worked), time.Now(), 0
-	limited, cancel := s.untilTimeUp(running, began)
+	limited, cancel := s.untilTimeUp(running, began, 0)
 	defer cancel()
+	s.grace, cancel = s.untilTimeUp(running, began, max(minGrace, time.Duration(s.Record.Time)))
+	defer cancel()
+	contexts := [...]context.Context{atTime: limited, afterGrace: s.grace, whenDone: running}
 	events, timer := make(chan func() error, s.Pool.Jobs), time.NewTimer(saveEvery)
+	s.events = events
 	for {
 		for err == nil && busy < s.Pool.Jobs && ctx.Err() == nil {
 			j, failed := s.nextJob()
@@ -118,7 +122,7 @@ func (s *Soak) runAll(ctx context.Context) (err error) {
 					pool.Observe = func(t trial.Trial, made trial.Outcome, err error) {
 						events <- func() error { return s.noteTrial(j, t, made, err) }
 					}
-					done := j.do(map[bool]context.Context{true: running, false: limited}[j.mustFinish], pool)
+					done := j.do(contexts[j.ends], pool)
 					events <- func() error { busy -= workers; return done() }
 				}()
 			}

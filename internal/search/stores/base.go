@@ -7,9 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"rift/harness/custom"
 	"rift/harness/history"
+	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
 	"rift/internal/base/lists"
 	"rift/internal/search/change"
@@ -64,10 +66,12 @@ func (s Series) CheckBase(ctx context.Context, p *trial.Pool) error {
 	}
 	own, _ := runspec.FindSystem(s.Options.System, s.Options.Program) // the series is prepared
 	sameFile := b.Base.SystemFile == b.Own.SystemFile || runspec.SameFile(b.Base.SystemFile, b.Own.SystemFile)
-	if mine, other := runspec.NodesRun(own, b.Own.Program), runspec.NodesRun(base.System, b.Base.Program); runspec.SameFile(mine, other) || mine == other {
-		if sameFile || slices.Equal(digests(runspec.FilesOf(own, s.Options)), digests(runspec.FilesOf(base.System, runspec.Options{}))) && !runspec.IsInstalled(own) {
-			return usage.Errorf("invalid --base %s: it runs %s, as the build under test does; give the base build its own path or tag", s.Base, other)
-		}
+	mine, other := runspec.NodesRun(own, b.Own.Program), runspec.NodesRun(base.System, b.Base.Program)
+	itself := usage.Errorf("invalid --base %s: it runs %s, as the build under test does; give the base build its own path or tag", s.Base, other)
+	alike := (runspec.SameFile(mine, other) || mine == other) &&
+		(sameFile || slices.Equal(digests(runspec.FilesOf(own, s.Options)), digests(runspec.FilesOf(base.System, runspec.Options{}))))
+	if alike && (sameFile || !runspec.IsInstalled(own)) {
+		return itself
 	}
 	if c, ok := base.System.(*custom.System); ok && s.usesLocalImages() {
 		if err := c.Provide(ctx, "docker", p.Err); err != nil {
@@ -80,7 +84,18 @@ func (s Series) CheckBase(ctx context.Context, p *trial.Pool) error {
 	if err != nil {
 		return fmt.Errorf("the base build %s does not start: %w", s.Base, err)
 	}
-	discard(made.Dir)
+	if discard(made.Dir); !alike {
+		return nil
+	}
+	// An installed program may be an interpreter, so only the files that it reads tell builds apart.
+	again, err := p.Run(ctx, replay.Of(test, b.Own))
+	switch {
+	case err != nil, !maps.Equal(again.Run.Simulation.Depends, made.Run.Simulation.Depends): // the soak reports the error
+	case s.Cluster == history.Simulated && strings.HasPrefix(other, "/usr/local/"): // installing the base may have replaced the change
+		return itself
+	default:
+		fmt.Fprintf(p.Err, "rift: warning: the base seems to be the same build as the change, since both run %s\n", terminal.Escape(other))
+	}
 	return nil
 }
 

@@ -140,7 +140,8 @@ func (s Series) recheckFinding(e ledger.EarlierFinding, r ledger.Reproducer, own
 }
 
 func (s Series) recheckCase(path string, c regression.Case, own trial.Build) soak.Recheck {
-	return soak.Recheck{Recheck: ledger.Recheck{Name: path, IsCase: true, Guards: c.Fixed}, Do: func(ctx context.Context, p *trial.Pool) (change.Result, *Run, error) {
+	guards := lists.Map(c.Fixed, func(w finding.Want) finding.Symptom { return w.Symptom })
+	return soak.Recheck{Recheck: ledger.Recheck{Name: path, IsCase: true, Guards: guards}, Do: func(ctx context.Context, p *trial.Pool) (change.Result, *Run, error) {
 		shown, err := regression.Check(ctx, p, c, own.Program)
 		failure, failed := errors.AsType[*regression.Failure](err)
 		if !failed {

@@ -158,6 +158,7 @@ func (s *Subject) beginChange(plan *soak.Plan, system harness.System) error {
 	if s.series.Options.Engine == history.Native {
 		s.openFunctions(system.Name(), program, baseProgram)
 	}
+	plan.RunOf = func(t history.Test) (*Run, error) { return s.series.runOf(t, builds.Own) }
 	plan.Rechecks, err = s.rechecks(builds.Own)
 	return err
 }

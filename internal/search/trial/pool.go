@@ -58,6 +58,8 @@ type Pool struct {
 
 	// Observe, if not nil, gets each trial that has ended. It may be called concurrently.
 	Observe func(Trial, Outcome, error)
+	// Recorded, if not nil, supplies the outcomes of trials in place of the workers.
+	Recorded func(Trial) (Outcome, error)
 
 	*crew
 	shared bool         // see Share
@@ -126,6 +128,9 @@ func (p *Pool) Close() {
 func (p *Pool) Run(ctx context.Context, t Trial) (made Outcome, err error) {
 	if p.Observe != nil {
 		defer func() { p.Observe(t, made, err) }()
+	}
+	if p.Recorded != nil {
+		return p.Recorded(t)
 	}
 	if t.Screen && t.Test.Exec != nil && !t.Repeat.Always && !p.screening.distrusted.Load() {
 		return p.screen(ctx, t)

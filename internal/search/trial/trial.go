@@ -4,7 +4,7 @@
 //	pool := trial.NewPool(r, trial.Limits{})
 //	defer pool.Close()
 //	made, err := pool.Run(ctx, trial.Trial{Test: test, Build: build})
-//	result := trial.Classify(made.Report, symptoms)
+//	result, why := finding.Judge(made.Run, made.Report, wanted...)
 package trial
 
 import (

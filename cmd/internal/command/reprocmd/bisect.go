@@ -50,7 +50,7 @@ Use the directory of a finding, since a shrunk run fails more often. The first
 step measures how often the run's own build fails, and saves that in DIR.
 
 Exit codes, as git bisect expects them:
-  0    good: the commit does not have the failure
+  0    good: the commit passes the test often enough, and never fails it
   1    bad: it has the failure
   125  skip: it does not build or start, or the result is unknown
   255  any other error, which stops the bisection`,
@@ -127,7 +127,7 @@ func (o bisectFlags) measure(ctx context.Context, pool *trial.Pool, run *history
 	if !f.Minimal {
 		fmt.Fprintf(pool.Err, "rift: warning: the run has not been shrunk, so another bug may pass for this one; see %s\n", shell.Rift("shrink", run.Dir))
 	}
-	if r, err = (change.Meter{Pool: pool, Build: trial.BuildOf(spec)}).Measure(ctx, run, f); err == nil && r.Rate.Failed == 0 {
+	if r, err = change.Measure(ctx, pool, run, f, trial.BuildOf(spec), 0); err == nil && r.Rate.Failed == 0 {
 		err = fmt.Errorf("the run's own build passes all %d tries with other timing, so no commit could be told from it; use another run, or shrink this one", r.Rate.Tries)
 	}
 	return r, err

@@ -153,8 +153,8 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if change.As, change.Adopt = o.as, regression.AdoptArgs(run, o.program); o.timesGiven {
 		change.Tries = o.times
 	}
-	change.Symptoms = finding.Symptoms(judge.Run(ctx, run, spec.Workload))
-	if change.Subject, err = regression.SubjectOf(ctx, pool, run, change.Symptoms, o.command); err != nil {
+	change.Wanted = finding.Wants(run, judge.Run(ctx, run, spec.Workload))
+	if change.Subject, err = regression.SubjectOf(ctx, pool, run, change.Wanted, o.command); err != nil {
 		return err
 	}
 	return a.conclude(fix.Confirm(ctx, pool, *change))

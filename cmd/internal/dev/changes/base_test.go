@@ -24,13 +24,13 @@ func (p *project) pullRequest(e edit, flags string) int {
 	return code
 }
 
-// A tally counts the exit codes of parallel tests.
-type tally struct {
+// exitCodes counts those of parallel tests.
+type exitCodes struct {
 	mu    sync.Mutex
 	codes [4]int
 }
 
-func (t *tally) add(code int) {
+func (t *exitCodes) add(code int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.codes[min(code, 3)]++
@@ -38,7 +38,7 @@ func (t *tally) add(code int) {
 
 func TestHarmlessChangesPass(t *testing.T) {
 	need.Asked(t, *all, "make changes")
-	var got tally
+	var got exitCodes
 	t.Cleanup(func() {
 		if t.Logf("exit codes 0 to 3: %v", got.codes); got.codes[1]+got.codes[3] > 0 || got.codes[2] > 2 {
 			t.Error("none may fail, and only two may be unknown")
@@ -60,7 +60,7 @@ func TestHarmlessChangesPass(t *testing.T) {
 
 func TestHarmfulChangesFail(t *testing.T) {
 	need.Asked(t, *all, "make changes")
-	var got tally
+	var got exitCodes
 	t.Cleanup(func() {
 		if t.Logf("exit codes 0 to 3: %v", got.codes); got.codes[0]+got.codes[2]+got.codes[3] > 4 {
 			t.Error("only four may be missed")

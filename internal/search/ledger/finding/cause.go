@@ -147,7 +147,7 @@ func idOf(words ...string) string {
 // IDs returns those that the failure has by itself: its own, and those of earlier releases and
 // builds.
 func (f Failure) IDs() []string {
-	ids := append([]string{f.id(), f.releasedID()}, f.FormerIDs...)
+	ids := slices.Concat([]string{f.id(), f.releasedID()}, f.FormerIDs, f.Aliases)
 	if f.Cause != nil && f.Cause.Race != "" { // they named a race by all holds that shrinking left
 		if f.Cause.AlsoHeld != nil {
 			f.Held = f.Cause.AlsoHeld

@@ -37,6 +37,8 @@ type Failure struct {
 	Faults []Fault `json:"faults,omitempty"`
 	// Violates lists the guarantees that it has violated. Earlier releases did not record them.
 	Violates []guarantee.Violation `json:"violates,omitempty"`
+	// Involves lists the client functions that show it; see [Want].
+	Involves []string `json:"involves,omitempty"`
 	// Feature is the special feature of the store that was in use if replicas diverged. Any
 	// workload can show that, so it does not explain a divergence without that feature.
 	Feature history.Feature `json:"feature,omitempty"`
@@ -62,6 +64,10 @@ type Failure struct {
 	Inherited bool `json:"inherited,omitempty"`
 	// FormerIDs has those that it had on earlier builds, before a file or function was renamed.
 	FormerIDs []string `json:"former_ids,omitempty"`
+	// Aliases has the IDs that it would have if another checker had noticed it first. Beside has the
+	// symptoms of the other failures in its smallest run.
+	Aliases []string  `json:"aliases,omitempty"`
+	Beside  []Symptom `json:"beside,omitempty"`
 	// Baseline says whether the base build has it too, in the soak of a change.
 	Baseline Baseline `json:"baseline,omitzero"`
 }
@@ -190,7 +196,8 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 func describe(run *history.Run, s sighting, points history.CrashPoints) Failure {
 	f := Failure{
 		Symptom: s.Symptom, Also: s.also, Faults: faultsOf(run, points, seenAt(run, s.anomaly)), Held: heldIn(run.Test),
-		Nodes: run.Test.Nodes, Story: append(LeadUp(run, s.anomaly, Traces(run, s.anomaly, logline.Read(run))), s.anomaly.Summary),
+		Involves: involved(run, s.anomaly),
+		Nodes:    run.Test.Nodes, Story: append(LeadUp(run, s.anomaly, Traces(run, s.anomaly, logline.Read(run))), s.anomaly.Summary),
 	}
 	if f.is(verdict.Replicas) && slices.Equal(run.Test.Guarantees, []history.Guarantee{history.OtherResults}) {
 		f.Feature = run.Test.Feature

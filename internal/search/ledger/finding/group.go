@@ -61,9 +61,9 @@ func Group(failures []Failure) []Finding {
 		}
 	}
 	var all []Finding
-	places := make(map[key]int)
+	places, names := make(map[key]int), firstNames(failures)
 	for i, f := range failures {
-		k := key{id: cmp.Or(f.id(), explanation(f, examples)), old: f.Baseline.Excuses(), blamed: f.Baseline.Blames()}
+		k := key{id: names[cmp.Or(cmp.Or(f.names()...), explanation(f, examples))], old: f.Baseline.Excuses(), blamed: f.Baseline.Blames()}
 		switch harm := Harm(f); {
 		case k.id != "":
 		case len(f.Violates) == 0: // an earlier release has recorded too little
@@ -86,6 +86,28 @@ func Group(failures []Failure) []Finding {
 		all[i].describe(failures, examples)
 	}
 	return all
+}
+
+// names returns the failure's ID and its aliases. One that is not minimal has an alias only if it
+// has come with another in that one's test, and it then belongs to that finding.
+func (f Failure) names() []string {
+	if f.id() == "" || !f.Minimal && len(f.Aliases) > 0 {
+		return f.Aliases
+	}
+	return append([]string{f.id()}, f.Aliases...)
+}
+
+// firstNames maps each ID and alias of some failures to the ID of the first failure that shares it.
+func firstNames(failures []Failure) map[string]string {
+	names := make(map[string]string)
+	for _, f := range failures {
+		own := f.names()
+		first := cmp.Or(cmp.Or(lists.Map(own, func(id string) string { return names[id] })...), cmp.Or(own...))
+		for _, id := range own {
+			names[id] = cmp.Or(names[id], first)
+		}
+	}
+	return names
 }
 
 // mildest returns the mildest class among some sets of faults that a failure's own faults cover.
@@ -120,7 +142,7 @@ func (g *Finding) describe(failures, examples []Failure) {
 // Has reports whether one of the finding's failures has been shown to have its cause. The others
 // only look like it.
 func (g Finding) Has(f Failure) bool {
-	return g.ID != "" && (f.id() == g.ID || slices.Contains(f.GoneWithout, g.ID))
+	return g.ID != "" && (len(f.names()) > 0 || slices.Contains(f.GoneWithout, g.ID))
 }
 
 // obscurity is lower for a failure that is easier to understand.

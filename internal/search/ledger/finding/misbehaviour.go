@@ -48,18 +48,6 @@ func Misbehaviour(run *history.Run, report checker.Report) (all []Failure) {
 	return all
 }
 
-// Unreadable reports whether the store has misbehaved in a run, and has left final reads
-// unanswered. The checkers cannot see whether it has lost that data.
-func Unreadable(run *history.Run, report checker.Report) bool {
-	return LacksFinalReads(report) && len(Misbehaviour(run, report)) > 0
-}
-
-// LacksFinalReads reports whether some final reads have failed, or were never attempted because the
-// store was down.
-func LacksFinalReads(report checker.Report) bool {
-	return slices.ContainsFunc(report.Results, func(r checker.Result) bool { return r.Checker == "final-reads" && r.Verdict == checker.Unknown })
-}
-
 // explains reports whether another sighting of the same run is only a consequence of this one.
 func (s sighting) explains(other sighting) bool {
 	switch other.Anomaly {

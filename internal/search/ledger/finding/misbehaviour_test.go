@@ -13,6 +13,7 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger/guarantee"
+	"rift/internal/search/ledger/tally"
 )
 
 func faultAt(second time.Duration, kind string) history.Evidence {
@@ -46,8 +47,12 @@ func TestMisbehaviourIsWhatNothingExcuses(t *testing.T) {
 		if got := lists.Join(found, "; ", func(f Failure) string { return fmt.Sprint(f.Symptom, f.Output) }); got != c.want {
 			t.Errorf("after %s, %+v shows %q, want %q", c.fault, c.results, got, c.want)
 		}
-		if got := Unreadable(run, report); got != (c.want != "" && c.results[0].Checker == lost.Checker) {
-			t.Errorf("after %s, Unreadable of %+v is %t", c.fault, c.results, got)
+		got, _ := Judge(run, report)
+		if (got == tally.Unreadable) != (c.want != "" && c.results[0].Checker == lost.Checker) {
+			t.Errorf("after %s, the result of %+v is %d", c.fault, c.results, got)
+		}
+		if last := c.results[len(c.results)-1]; got == tally.Passed && lacksFinalReads(report) && c.fault != "bit-flip" && last.Anomalies[0].Excuse != verdict.Allowed {
+			t.Errorf("after %s, %+v passes", c.fault, c.results)
 		}
 	}
 }

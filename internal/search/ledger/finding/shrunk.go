@@ -41,16 +41,19 @@ func Record(s Shrinking) error {
 		return nil
 	}
 	f := describe(s.To, found[at], s.From.Points)
+	var members []sighting
 	for _, family := range families(s.Report) {
-		if slices.ContainsFunc(family.members, func(other sighting) bool { return other.Symptom == f.Symptom }) {
-			f.Violates = violations(s.To, s.Report, family.members)
+		if slices.Contains(symptomsOf(family.members), f.Symptom) {
+			members, f.Violates = family.members, violations(s.To, s.Report, family.members)
+		} else {
+			f.Beside = append(f.Beside, family.Symptom)
 		}
 	}
 	for i := range f.Violates {
 		f.Violates[i].Minimal = s.Minimal
 	}
 	if f.Minimal, f.Shrunk = s.Minimal, Itself; f.Minimal {
-		f.Cause = causeOf(s, f, found[at].anomaly)
+		f.Cause, f.Aliases = causeOf(s, f, found[at].anomaly), aliasesOf(s, f, members)
 	}
 	if earlier := recorded(s.From.Dir, f.Symptom); f.Minimal && earlier.Shrunk == Itself && earlier.Cause != nil {
 		f.Cause = earlier.Cause // a small run no longer shows which work is ordinary
@@ -62,6 +65,19 @@ func Record(s Shrinking) error {
 	}
 	f.Shrunk, _ = filepath.Rel(from, to) // both are absolute
 	return addShrunk(from, f)
+}
+
+// aliasesOf returns the IDs that a minimal failure would have if one of the other checkers that show
+// its wrong data had been the only one.
+func aliasesOf(s Shrinking, f Failure, members []sighting) (ids []string) {
+	for _, m := range slices.CompactFunc(slices.Clone(members), func(a, b sighting) bool { return a.Checker == b.Checker }) {
+		if other := f; m.Checker != f.Checker && m.family() == wrongData {
+			other.Symptom = m.Symptom
+			other.Cause = causeOf(s, other, m.anomaly)
+			ids = lists.AddOnce(ids, other.id())
+		}
+	}
+	return ids
 }
 
 // RecordGone saves that a run's failure went away without the causes of some findings.

@@ -38,10 +38,10 @@ func (s Symptom) String() string {
 	return fmt.Sprintf("%s, %q", s.Violation, strings.ReplaceAll(s.FullDetail(), CauseSeparator, "+"))
 }
 
-// Like reports whether two symptoms show the same failure. It is the comparison that replays,
-// shrinking, findings, tests of fixes and regression cases share. Crashes are alike if they have
-// the same error and function, and other violations if the same thing went wrong, such as a write
-// that is missing from a read.
+// Like reports whether two symptoms look alike. Crashes do if they have the same error and
+// function, and other violations if the same thing went wrong, such as a write that is missing from
+// a read. That is enough to replay, shrink and group failures. Whether another build has a failure
+// is for [Judge] to say.
 func (s Symptom) Like(other Symptom) bool {
 	if s.IsTest() && other.IsTest() {
 		return s.isSameTest(other)
@@ -180,9 +180,11 @@ func symptomOf(r checker.Result, a checker.Anomaly) Symptom {
 	return s
 }
 
-// Shows reports whether a report has a failure like one with the symptom s. That may be among the
-// violations that go with one of its [Symptoms].
-func Shows(rep checker.Report, s Symptom) bool { return len(Anomalies(rep, s)) > 0 }
+// Shows reports whether a report has a failure like one with any of some symptoms. That may be among
+// the violations that go with one of its [Symptoms].
+func Shows(report checker.Report, symptoms ...Symptom) bool {
+	return slices.ContainsFunc(symptoms, func(s Symptom) bool { return len(Anomalies(report, s)) > 0 })
+}
 
 // Anomalies returns the anomalies of a report that are like a symptom. A run shows a failure if it
 // has any.

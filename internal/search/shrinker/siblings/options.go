@@ -8,6 +8,7 @@ import (
 
 	"rift/internal/history/difference"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
 )
@@ -61,7 +62,7 @@ type optionTest struct {
 func (t *optionTest) passes(ctx context.Context, own, other trial.Trial) (int, error) {
 	failed := 0
 	for n := 0; n < maxSeeds && !t.exhausted(); n++ {
-		if result, err := t.result(ctx, other, n); err != nil || result != trial.Passed {
+		if result, err := t.result(ctx, other, n); err != nil || result != tally.Passed {
 			return 0, err
 		}
 		if n == len(t.ownFailed) {
@@ -69,7 +70,7 @@ func (t *optionTest) passes(ctx context.Context, own, other trial.Trial) (int, e
 			if err != nil {
 				return 0, err
 			}
-			t.ownFailed = append(t.ownFailed, result == trial.Failed)
+			t.ownFailed = append(t.ownFailed, result == tally.Failed)
 		}
 		if t.ownFailed[n] {
 			failed++
@@ -83,20 +84,20 @@ func (t *optionTest) passes(ctx context.Context, own, other trial.Trial) (int, e
 
 // result runs a trial with its nth seed. If it passes with other options only because the event of
 // a fault has not occurred, it runs again with faults that do not wait.
-func (t *optionTest) result(ctx context.Context, one trial.Trial, n int) (trial.Result, error) {
+func (t *optionTest) result(ctx context.Context, one trial.Trial, n int) (tally.Result, error) {
 	made, err := t.pool.Run(ctx, one.WithLaterSeed(n))
 	if err != nil {
-		return trial.Inconclusive, err
+		return tally.Inconclusive, err
 	}
 	t.spend(made.Run, n == 0)
-	result, timed := trial.Classify(made.Report, t.Symptoms), one
+	result, timed := t.judge(made), one
 	timed.Test.Plan = runspec.TimedPlan(t.Run)
 	_, lacksFault := missed(t.Run, made.Run)
-	if result != trial.Passed || !lacksFault || one.Test.Plan == timed.Test.Plan || maps.Equal(one.Test.Options, t.Run.Test.Options) {
+	if result != tally.Passed || !lacksFault || one.Test.Plan == timed.Test.Plan || maps.Equal(one.Test.Options, t.Run.Test.Options) {
 		return result, nil
 	}
 	if _, invalid := timed.Spec(); invalid != nil {
-		return trial.Inconclusive, nil
+		return tally.Inconclusive, nil
 	}
 	return t.result(ctx, timed, n)
 }

@@ -13,8 +13,10 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/difference"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runner"
 	"rift/reports/store"
@@ -204,17 +206,29 @@ func (s *search) add(ctx context.Context, f *family, variants ...variant) error 
 		if err != nil {
 			return err
 		}
-		v, result := variants[s.runs-first], trial.Classify(made.Report, s.Symptoms)
-		if s.spend(made.Run, len(f.samples) == 0); result == trial.Passed {
+		v, result := variants[s.runs-first], s.judge(made)
+		if s.spend(made.Run, len(f.samples) == 0); result == tally.Passed {
 			f.passed = append(f.passed, v.describe(s.Run, made.Run))
 		}
-		if result == trial.Passed || result == trial.Failed {
+		if result == tally.Passed || result == tally.Failed {
 			_, violation, _ := runner.FirstViolation(made.Run, made.Report)
-			f.samples = append(f.samples, difference.Sample{Failed: result == trial.Failed, Violation: violation, Activities: made.Run.Activities})
+			f.samples = append(f.samples, difference.Sample{Failed: result == tally.Failed, Violation: violation, Activities: made.Run.Activities})
 		}
 		if s.exhausted() {
 			break
 		}
 	}
 	return nil
+}
+
+// judge returns what a run shows. One whose writes have all failed is a useful contrast too.
+func (f Failure) judge(made trial.Outcome) tally.Result {
+	switch result, _ := finding.Judge(made.Run, made.Report, lists.Map(f.Symptoms, func(s finding.Symptom) finding.Want { return finding.Want{Symptom: s} })...); {
+	case result != tally.Failed && made.Report.Verdict == checker.Invalid:
+		return tally.Hidden
+	case result == tally.Untested:
+		return tally.Passed
+	default:
+		return result
+	}
 }

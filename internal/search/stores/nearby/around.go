@@ -7,6 +7,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/search/fix"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
 )
@@ -47,7 +48,7 @@ func (s *search) Next() (fix.Variation, bool) {
 	}
 	v := s.queue[0]
 	s.queue = s.queue[1:]
-	return fix.Variation{Test: v.test, What: v.what, Learn: func(made trial.Outcome, r trial.Result) { s.learn(v, made, r) }}, true
+	return fix.Variation{Test: v.test, What: v.what, Learn: func(made trial.Outcome, r tally.Result) { s.learn(v, made, r) }}, true
 }
 
 func (s *search) Left() (n int, untested string) {
@@ -73,13 +74,13 @@ func (s *search) add(moves ...move) {
 }
 
 // learn queues the variations that follow from the outcome of one.
-func (s *search) learn(v variation, made trial.Outcome, result trial.Result) {
+func (s *search) learn(v variation, made trial.Outcome, result tally.Result) {
 	if v.move == nil {
 		return
 	}
 	m, step := *v.move, stepAt(v.move.point.CrashPoint)
 	e, reached := m.reached(made.Run)
-	s.survived[step] = s.survived[step] || reached && result == trial.Passed
+	s.survived[step] = s.survived[step] || reached && result == tally.Passed
 	switch {
 	case m.derived:
 	case reached:

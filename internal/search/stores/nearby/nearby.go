@@ -8,25 +8,26 @@ import (
 	"rift/harness/history"
 	"rift/internal/search/fix"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/trial"
 	"rift/nemesis"
 )
 
 // A Subject is a store as the [fix.Subject].
 type Subject struct {
-	pool     *trial.Pool
-	pattern  history.Test // see replay.Pattern
-	faults   []history.PlannedFault
-	symptoms []finding.Symptom
-	bug      *Bug
-	new      *trial.Build
-	change   change
+	pool    *trial.Pool
+	pattern history.Test // see replay.Pattern
+	faults  []history.PlannedFault
+	wanted  []finding.Want
+	bug     *Bug
+	new     *trial.Build
+	change  change
 }
 
-// New returns the subject for a test that has had some symptoms. Its faults must be a plan.
-func New(p *trial.Pool, pattern history.Test, symptoms []finding.Symptom) (*Subject, error) {
+// New returns the subject for a test that has had some failures. Its faults must be a plan.
+func New(p *trial.Pool, pattern history.Test, wanted []finding.Want) (*Subject, error) {
 	faults, err := nemesis.Expand(pattern.Plan, pattern.Seed, time.Duration(pattern.Time))
-	return &Subject{pool: p, pattern: pattern, faults: faults, symptoms: symptoms, bug: new(Bug)}, err
+	return &Subject{pool: p, pattern: pattern, faults: faults, wanted: wanted, bug: new(Bug)}, err
 }
 
 // Bug implements [fix.Subject].
@@ -36,12 +37,8 @@ func (t *Subject) Bug() any { return t.bug }
 func (*Subject) Renew(t history.Test) history.Test { return t }
 
 // Classify implements [fix.Subject].
-func (t *Subject) Classify(made trial.Outcome) trial.Result {
-	result := trial.Classify(made.Report, t.symptoms)
-	if result != trial.Failed && finding.Unreadable(made.Run, made.Report) {
-		return trial.Unreadable
-	}
-	return result
+func (t *Subject) Classify(made trial.Outcome) (tally.Result, string) {
+	return finding.Judge(made.Run, made.Report, t.wanted...)
 }
 
 // Limits implements [fix.Subject].

@@ -1,0 +1,198 @@
+package finding
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"rift/checker"
+	"rift/checker/verdict"
+	"rift/harness/history"
+	"rift/internal/base/lists"
+	"rift/internal/history/faultclass"
+	"rift/internal/history/injection"
+	"rift/internal/prose"
+	"rift/internal/search/ledger/guarantee"
+	"rift/internal/search/ledger/tally"
+)
+
+// A Want describes a failure, so that it can be looked for in the runs of any build. Earlier
+// releases stored only its symptom.
+type Want struct {
+	Symptom
+	// Breaks is the most important guarantee that it has violated.
+	Breaks guarantee.Name `json:"breaks,omitempty"`
+	// Involves lists the client functions that show it. If it is empty, any of them may matter.
+	Involves []string `json:"involves,omitempty"`
+}
+
+// Want describes the failure as its smallest run shows it.
+func (f Failure) Want() Want {
+	w := Want{Symptom: f.Symptom, Involves: f.Involves}
+	if len(f.Violates) > 0 {
+		w.Breaks = f.Violates[0].Guarantee
+	}
+	if f.is(verdict.Replicas) && w.Breaks != guarantee.Durability && breaks(f.Violates, guarantee.Replicas) { // clients need not notice
+		w.Breaks = guarantee.Replicas
+	}
+	return w
+}
+
+// Wants describes each failure of a run as that run shows it, in the order of [Of].
+func Wants(run *history.Run, report checker.Report) []Want {
+	return lists.Map(distinct(report), func(s sighting) Want {
+		return Failure{Symptom: s.Symptom, Violates: violations(run, report, s.members), Involves: involved(run, s.anomaly)}.Want()
+	})
+}
+
+// involved returns the functions of an anomaly's successful operations. It returns nil if those are
+// only reads, since the anomaly then does not say which writes it needs.
+func involved(run *history.Run, a checker.Anomaly) (functions []string) {
+	for _, o := range operations(run.History, a.Ops) {
+		if o.Type == history.OK {
+			functions = lists.AddOnce(functions, o.F)
+		}
+	}
+	if !slices.ContainsFunc(functions, func(f string) bool { return !run.Test.IsRead(f) }) {
+		return nil
+	}
+	return functions
+}
+
+// is reports whether a failure with some symptoms and violations is the wanted one. This is the one
+// definition of the same failure.
+//
+// Another build may have renamed the function of a crash or reworded its error, so either is
+// enough. Wrong data must break the same guarantee, and lost writes never pass for anything milder.
+func (w Want) is(symptoms []Symptom, violated []guarantee.Violation) bool {
+	like := slices.ContainsFunc(symptoms, func(s Symptom) bool {
+		return s.Like(w.Symptom) && (s.namesLoss() || !w.namesLoss()) || w.Function != "" && s.Violation == w.Violation && (s.Function == w.Function || s.Detail == w.Detail)
+	})
+	if w.Breaks == "" || w.family() != wrongData || len(violated) == 0 {
+		return like
+	}
+	return like && breaks(violated, w.Breaks) && breaks(violated, guarantee.Durability) == (w.Breaks == guarantee.Durability)
+}
+
+// namesLoss reports whether the checker itself has found a write lost. For other missing writes,
+// that is only inferred from the history.
+func (s Symptom) namesLoss() bool {
+	return s.effect() == missingWrite && slices.Contains(s.undeclared(), guarantee.Durability)
+}
+
+// isHiddenBy reports whether another failure may have kept the wanted one from being noticed. A
+// checker stops at its first violation, but the history shows lost writes despite stale reads.
+func (w Want) isHiddenBy(symptoms []Symptom, violated []guarantee.Violation) bool {
+	onlyStale := w.Breaks == guarantee.Durability && w.effect() == missingWrite && !breaks(violated, guarantee.Durability)
+	return slices.ContainsFunc(symptoms, func(s Symptom) bool { return s.Checker == w.Checker && !(onlyStale && s.Like(w.Symptom)) })
+}
+
+func breaks(violated []guarantee.Violation, n guarantee.Name) bool {
+	return slices.ContainsFunc(violated, func(v guarantee.Violation) bool { return v.Guarantee == n })
+}
+
+func symptomsOf(all []sighting) []Symptom {
+	return lists.Map(all, func(s sighting) Symptom { return s.Symptom })
+}
+
+// Judge returns what a run shows about some failures. If that is no evidence, it also says why, in
+// a sentence. A run that passes may still have a violation that has nothing to do with them.
+//
+// A shrunk run has too few operations for a valid verdict. So a pass needs only that the checkers
+// which found the failures are satisfied, that the operations which those involved have succeeded,
+// that the data could be read, and that the store did not misbehave.
+func Judge(run *history.Run, report checker.Report, wanted ...Want) (_ tally.Result, why string) {
+	hidden := report.Verdict == checker.Invalid && lacksFinalReads(report)
+	for _, s := range families(report) {
+		symptoms, violated := symptomsOf(s.members), violations(run, report, s.members)
+		if slices.ContainsFunc(wanted, func(w Want) bool { return w.is(symptoms, violated) }) {
+			return tally.Failed, ""
+		}
+		hidden = hidden || slices.ContainsFunc(wanted, func(w Want) bool { return w.isHiddenBy(symptoms, violated) })
+	}
+	misbehaviour := Misbehaviour(run, report)
+	for _, f := range misbehaviour {
+		if slices.ContainsFunc(wanted, func(w Want) bool { return w.Symptom == f.Symptom }) {
+			return tally.Failed, ""
+		}
+	}
+	switch {
+	case hidden:
+		return tally.Hidden, prose.Lead(report.Reason)
+	case len(misbehaviour) > 0 && lacksFinalReads(report):
+		return tally.Unreadable, prose.Lead(misbehaviour[0].Story[0])
+	case len(misbehaviour) > 0:
+		return tally.Inconclusive, prose.Lead(misbehaviour[0].Story[0])
+	case lacksFinalReads(report) && !mayRefuse(run, report), run.Test.Exec != nil && report.Verdict == checker.Unknown:
+		return tally.Inconclusive, prose.Lead(report.Reason)
+	}
+	if len(wanted) == 0 {
+		wanted = []Want{{}}
+	}
+	for _, w := range wanted {
+		if own, ran := resultOf(report, w.Checker); w.Checker != "" && (!ran || own.Verdict == checker.Unknown) {
+			return tally.Inconclusive, prose.Lead(cmp.Or(own.Summary, report.Reason))
+		}
+		if why := w.whyUntested(run, report); why != "" {
+			return tally.Untested, why
+		}
+	}
+	return tally.Passed, ""
+}
+
+// whyUntested says which of the failure's operations have never succeeded in a run, or returns "".
+func (w Want) whyUntested(run *history.Run, report checker.Report) string {
+	for _, f := range w.Involves {
+		if !slices.ContainsFunc(run.History, func(op history.Op) bool { return op.F == f && op.Type == history.OK }) {
+			return fmt.Sprintf("No %s ever succeeded.", f)
+		}
+	}
+	if stats, ran := resultOf(report, "stats"); len(w.Involves) == 0 && ran && stats.Verdict != checker.Valid {
+		return prose.Lead(stats.Summary)
+	}
+	return ""
+}
+
+func resultOf(report checker.Report, name string) (checker.Result, bool) {
+	return lists.Find(report.Results, func(r checker.Result) bool { return r.Checker == name })
+}
+
+// lacksFinalReads reports whether some final reads have failed, or were never attempted because the
+// store was down.
+func lacksFinalReads(report checker.Report) bool {
+	r, ran := resultOf(report, "final-reads")
+	return ran && r.Verdict == checker.Unknown
+}
+
+// mayRefuse reports whether a store had the right not to serve at the end of a run: its files were
+// damaged, or its system file allows the outage.
+func mayRefuse(run *history.Run, report checker.Report) bool {
+	return injection.Classes(injection.Until(run.Evidence, history.Never)).Has(faultclass.Damage) || slices.ContainsFunc(report.Results, func(r checker.Result) bool {
+		return CategoryOf(r) == verdict.Outage && slices.ContainsFunc(r.Anomalies, func(a checker.Anomaly) bool { return a.Excuse == verdict.Allowed })
+	})
+}
+
+// JudgeRecorded is like [Judge], for a run of which only the failures or the misbehaviour are
+// known, and whether it had a verdict. It repeats the whole run of the wanted failure.
+func JudgeRecorded(troubles []Failure, checked bool, wanted Failure) tally.Result {
+	w, result := wanted.Want(), tally.Inconclusive
+	if breaks(wanted.Violates, guarantee.Durability) { // its shrunk run may not show that
+		w.Breaks = guarantee.Durability
+	}
+	if checked {
+		result = tally.Passed
+	}
+	for _, f := range troubles {
+		symptoms := []Symptom{f.Symptom}
+		for _, v := range f.Also {
+			symptoms = append(symptoms, Symptom{Violation: v})
+		}
+		if w.is(symptoms, f.Violates) {
+			return tally.Failed
+		}
+		if w.isHiddenBy(symptoms, f.Violates) || f.is(verdict.Outage) {
+			result = tally.Hidden
+		}
+	}
+	return result
+}

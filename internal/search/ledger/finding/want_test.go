@@ -1,0 +1,77 @@
+package finding
+
+import (
+	"slices"
+	"testing"
+
+	"rift/checker"
+	"rift/harness/history"
+	"rift/internal/search/ledger/tally"
+)
+
+func violating(name, kind string, g history.Guarantee) checker.Result {
+	return checker.Result{Checker: name, Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Kind: kind, Breaks: []history.Guarantee{g}, Ops: []int{0, 2}}}}
+}
+
+// addAndList returns a run with an add that ends in some way, and a successful list.
+func addAndList(dir string, add history.Type) *history.Run {
+	return &history.Run{Dir: dir, Test: history.Test{Nodes: 2, Reads: []string{"list"}}, History: history.History{
+		{Type: history.Invoke, F: "add"}, {Type: add, F: "add"}, {Type: history.Invoke, F: "list"}, {Type: history.OK, F: "list"},
+	}}
+}
+
+func TestAPassNeedsEvidenceAndAFailureTheSameGuarantee(t *testing.T) {
+	result := func(name string, v checker.Verdict) checker.Result { return checker.Result{Checker: name, Verdict: v} }
+	lost, stale := violating("set", "lost", history.WritesSurvive), violating("set", "stale", history.ReadsCurrent)
+	diverged, held := violating("convergence", divergence, history.ReplicasAgree), result("set", checker.Valid)
+	for i, c := range []struct {
+		wanted  checker.Result
+		add     history.Type
+		results []checker.Result
+		want    tally.Result
+	}{
+		{lost, history.OK, []checker.Result{lost}, tally.Failed},
+		{lost, history.OK, []checker.Result{held, result("evidence", checker.Unknown)}, tally.Passed},
+		{lost, history.Fail, []checker.Result{held}, tally.Untested},
+		{lost, history.OK, []checker.Result{result("set", checker.Unknown)}, tally.Inconclusive},
+		{lost, history.OK, []checker.Result{held, result("final-reads", checker.Unknown)}, tally.Inconclusive},
+		{lost, history.OK, []checker.Result{held, diverged, result("final-reads", checker.Unknown)}, tally.Hidden},
+		{lost, history.OK, []checker.Result{violating("set", "unexpected", history.OtherResults)}, tally.Hidden},
+		{lost, history.OK, []checker.Result{stale}, tally.Passed},
+		{stale, history.OK, []checker.Result{lost}, tally.Hidden},
+		{diverged, history.OK, []checker.Result{stale, diverged}, tally.Failed},
+		{diverged, history.OK, []checker.Result{lost, diverged}, tally.Hidden},
+	} {
+		wanted := Wants(addAndList("", history.OK), checker.NewReport([]checker.Result{c.wanted}, nil))
+		if got, why := Judge(addAndList("", c.add), checker.NewReport(c.results, nil), wanted...); got != c.want {
+			t.Errorf("case %d: got %d (%s), want %d", i, got, why, c.want)
+		}
+	}
+}
+
+func TestABugKeepsItsIDWhicheverCheckerNoticesIt(t *testing.T) {
+	stale, diverged := violating("set", "stale", history.ReadsCurrent), violating("convergence", divergence, history.ReplicasAgree)
+	crash := violating(nodeLogs, "crash-signal", history.NoCrashes)
+	shrunk := func(original checker.Result, smallest ...checker.Result) Failure {
+		from, report := addAndList(t.TempDir(), history.OK), checker.NewReport([]checker.Result{original}, nil)
+		s := Shrinking{Symptom: Symptoms(report)[0], From: from, To: addAndList(t.TempDir(), history.OK), Report: checker.NewReport(smallest, nil), Minimal: true}
+		if err := Record(s); err != nil {
+			t.Fatal(err)
+		}
+		return Of(from, report)[0]
+	}
+	first, onlyStale := shrunk(diverged, stale, diverged, crash), shrunk(stale, stale)
+	if got := Group([]Failure{first, onlyStale}); len(got) != 1 || got[0].ID != first.id() || !slices.Contains(got[0].OtherIDs, onlyStale.id()) {
+		t.Errorf("two forms of one bug are %+v", got)
+	}
+	if got := Group([]Failure{shrunk(diverged, diverged), onlyStale}); len(got) != 2 {
+		t.Errorf("two bugs that never came together are %+v", got)
+	}
+	again, report := addAndList(t.TempDir(), history.OK), checker.NewReport([]checker.Result{stale, diverged, crash}, nil)
+	if err := Inherit(again, report, first); err != nil {
+		t.Fatal(err)
+	}
+	if got := Group(Of(again, report)); len(got) != 1 || got[0].ID != first.id() || len(got[0].Members) != 2 {
+		t.Errorf("the repetition of %s has %+v", first.id(), got)
+	}
+}
