@@ -71,7 +71,7 @@ func (s *Server) isStalled(r *request) bool {
 		return true
 	}
 	return slices.ContainsFunc(s.rules, func(f *rule) bool {
-		return f.Stall && f.Mode != control.Late && f.outcome.Failed > 0 && f.first.name == r.name && !r.repeats(f.first)
+		return f.Stall && f.Mode != control.Late && f.outcome.Failed > 0 && f.first.name == r.name && !r.repeats(f.first) && !f.refuses(r)
 	})
 }
 
@@ -101,6 +101,9 @@ func (s *Server) dispatch(r *request) (response, *rule) {
 	}
 	traits := s.store.traits(r)
 	s.note(r, traits)
+	if f := lists.First(s.rules, func(f *rule) bool { return f.refuses(r) }); f != nil {
+		return f.refuse(), nil
+	}
 	// Few requests can be shortened, so the other rules must not take those.
 	shortening := lists.Filter(s.rules, func(f *rule) bool { return f.Mode == control.Short })
 	for _, f := range lists.AddOnce(shortening, s.rules...) {
@@ -226,12 +229,35 @@ func (s *Server) fail(f *rule, r *request) response {
 	return response{}
 }
 
+// refuses reports whether a request fails because it is of the same kind, and from the same node,
+// as one that must get an error at every attempt. A retry may have another name or another body, so
+// the service cannot tell it from a new request.
+func (f *rule) refuses(r *request) bool {
+	return f.Times >= control.Persistent && (f.Mode == control.Before || f.Mode == control.After) &&
+		f.outcome.Failed > 0 && r.caller == f.first.caller && r.name == f.first.name && !f.ranItsCourse()
+}
+
+// refuse returns the error for such a request. It has no effect, since that might repair what the
+// first failure has broken.
+func (f *rule) refuse() response {
+	f.outcome.Others++
+	f.final = false            // the store may retry after its SDK has given up
+	if f.outcome.Failed == 1 { // no attempt has been like the first, so this may be its retry
+		f.latest = time.Now()
+	}
+	return injectedError(f.Status).response()
+}
+
 // ranItsCourse reports whether a fault has failed all the attempts that it could. A caller has
 // given up if it has been silent for longer than any backoff would explain. One that keeps trying
 // for long may never do so.
 func (f *rule) ranItsCourse() bool {
 	const backoff, long = 2500 * time.Millisecond, 14 * time.Second
-	gaveUp := time.Since(f.latest) > time.Duration(f.outcome.Failed)*backoff+f.latest.Sub(f.began) || f.final && time.Since(f.latest) > time.Second
+	attempts := f.outcome.Failed
+	if attempts == 1 {
+		attempts += f.outcome.Others
+	}
+	gaveUp := time.Since(f.latest) > time.Duration(attempts)*backoff+f.latest.Sub(f.began) || f.final && time.Since(f.latest) > time.Second
 	return f.outcome.Failed >= f.Times || f.outcome.Failed > 0 && (gaveUp || time.Since(f.began) >= long)
 }
 

@@ -75,7 +75,7 @@ func TestEachFailureHasItsEffect(t *testing.T) {
 	// The first attempt, a read, two retries, another write, and a read after the fault's end.
 	for failure, want := range map[control.Failure]string{
 		{Mode: control.Before, Status: 503, Times: 1}:                  "[503 old 200 200 200 later] 1 0",
-		{Mode: control.Before, Status: 500, Times: control.Persistent}: "[500 old 500 500 200 later] 3 0",
+		{Mode: control.Before, Status: 500, Times: control.Persistent}: "[500 old 500 500 500 old] 3 0",
 		{Mode: control.After, Status: 500, Times: 2}:                   "[500 new 500 200 200 later] 2 2",
 		{Mode: control.Lost, Times: 1}:                                 "[broken new 200 200 200 later] 1 1",
 		{Mode: control.Conflict, Status: 409, Times: 1}:                "[409 old 200 200 200 later] 1 0",
@@ -162,6 +162,40 @@ func TestAPersistentFailureCountsOnlyIfItOutlastsTheRetries(t *testing.T) {
 	})
 }
 
+func TestAnErrorAtEveryAttemptHitsRetriesHoweverTheyDiffer(t *testing.T) {
+	for _, failure := range []control.Failure{control.Common[0], control.BeforeCrashes[0], control.BeforeCrashes[2]} {
+		bubble.Test(t, func(t *testing.T) {
+			s, node := New([]string{"data"}, ""), netip.MustParseAddr("192.0.2.1")
+			send := func(method, key string) int {
+				r := httptest.NewRequest(method, "/data/"+key, strings.NewReader(""))
+				r.Header.Set("Content-Length", "0")
+				return s.serve(must(readRequest(r))).status
+			}
+			failure.Status = 503
+			go func() {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				s.catch(t.Context(), control.Rule{Failure: failure, Callers: []netip.Addr{node}})
+				s.inject(t.Context(), control.Rule{})
+			}()
+			time.Sleep(time.Second)
+			// Several operations retry at once, so no number of failures proves that one gave up.
+			for attempt := range 2 * control.Persistent {
+				expect(t, send("PUT", fmt.Sprint("seg-", attempt)), 503)
+				time.Sleep(500 * time.Millisecond / time.Duration(1+attempt%2))
+				expect(t, s.rules[0].ranItsCourse(), false)
+			}
+			expect(t, []int{send("PUT", "manifest"), send("GET", "seg-1")}, "[200 404]")
+			other := &request{name: s.rules[0].first.name, caller: node.Next()}
+			expect(t, s.rules[0].refuses(other), false)
+			time.Sleep(5 * time.Second)
+			s.end(t.Context(), control.Rule{})
+			expect(t, s.report(t.Context(), control.Rule{}).Tried[other.name][failure.String()], "[0]")
+			expect(t, send("PUT", "seg-99"), 200)
+		})
+	}
+}
+
 func TestOneNodeGoesOnWhileTheOthersWaitToRetry(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		for nodes, want := range map[int]string{1: "[true]", 2: "[true false]", 3: "[true true false]"} {
@@ -185,8 +219,10 @@ func TestNoLaterWriteRepairsAFailureBeforeTheCrash(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := New([]string{"data"}, "")
 		life, kill := context.WithCancel(t.Context())
+		node := "192.0.2.1:1"
 		send := func(method, key string) int {
 			r := httptest.NewRequestWithContext(life, method, "/data/"+key, strings.NewReader(""))
+			r.RemoteAddr = node
 			r.Header.Set("Content-Length", "0")
 			r.Header.Set("Amz-Sdk-Request", "attempt=1; max=1")
 			return s.serve(must(readRequest(r))).status
@@ -202,6 +238,8 @@ func TestNoLaterWriteRepairsAFailureBeforeTheCrash(t *testing.T) {
 			kill()
 		}()
 		time.Sleep(time.Second)
-		expect(t, []int{send("PUT", "snap-1"), send("PUT", "manifest"), send("PUT", "snap-2"), send("GET", "snap-2")}, "[503 200 0 404]")
+		expect(t, []int{send("PUT", "snap-1"), send("PUT", "manifest"), send("PUT", "snap-2")}, "[503 200 503]")
+		node = "192.0.2.2:1"
+		expect(t, []int{send("PUT", "snap-2"), send("GET", "snap-2")}, "[0 404]")
 	})
 }

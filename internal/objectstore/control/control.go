@@ -38,7 +38,8 @@ const (
 // Modes lists all modes.
 var Modes = []Mode{Before, After, Lost, Conflict, Late, Short, Embedded}
 
-// Persistent is more attempts than the usual SDKs make.
+// Persistent is more attempts than the usual SDKs make. An error for so many attempts also hits the
+// caller's other requests of that kind, until it has given up.
 const Persistent = 12
 
 // A Failure says what happens to a request.
@@ -123,6 +124,8 @@ type Outcome struct {
 	Object string // its path
 	// Failed counts the attempts that have failed, and Applied those of them that changed the data.
 	Failed, Applied int
+	// Others counts the caller's other requests of that kind that have failed meanwhile.
+	Others int
 	// Retry is the status of the first later attempt, or 0 if there was none.
 	Retry int
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/cli/plural"
 	"rift/internal/base/lists"
 	"rift/internal/objectstore/control"
 	"rift/nemesis/internal/fault"
@@ -109,6 +110,9 @@ func (f *Fault) Heal(ctx context.Context, c fault.Cluster) (history.Evidence, er
 	}
 	if o.Failed > 1 {
 		e.Summary += fmt.Sprintf("; %d attempts failed in all", o.Failed)
+	}
+	if o.Others > 0 {
+		e.Summary += "; S3 also refused " + plural.Count(o.Others, "other request") + " of that kind"
 	}
 	if o.Retry != 0 {
 		e.Summary += fmt.Sprintf("; the next attempt got %d %s", o.Retry, http.StatusText(o.Retry))
