@@ -18,11 +18,12 @@ const (
 // bank transfers money between a few accounts and reads all balances, whose total must not change.
 // Accounts start at 0 and may go negative, so the total is 0 and no setup is needed.
 var bank = Workload{
-	Name:    "bank",
-	Doc:     "transfers between accounts and reads of all balances; the total never changes",
-	Needs:   []string{"transfer", "balances"},
-	Feature: "transfers between accounts",
-	Tests:   []history.Guarantee{history.Isolation},
+	Name:        "bank",
+	Doc:         "transfers between accounts and reads of all balances; the total never changes",
+	Needs:       []string{"transfer", "balances"},
+	OtherWrites: []string{"transfer"},
+	Feature:     "transfers between accounts",
+	Tests:       []history.Guarantee{history.Isolation},
 	Main: func(p Params) gen.Generator {
 		return gen.Mix(p.Seed, gen.Weighted{Weight: 1, Generator: gen.Func(func(i int) gen.Op { return transfer(p.Seed, i) })},
 			gen.Weighted{Weight: 1, Generator: gen.Func(func(int) gen.Op { return balances() })})

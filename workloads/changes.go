@@ -18,8 +18,9 @@ var changes = Workload{
 	Doc:   "puts, deletes and scans keys while watches stay open across compactions; all responses agree on one log",
 	Needs: []string{"change", "scan"}, Optional: []string{"open-watch", "read-watches", "compact", "flood"},
 	Options: mixOptions, Switches: mixSwitches,
-	Feature: history.Ranges,
-	Tests:   []history.Guarantee{history.OtherResults},
+	OtherWrites: []string{"change", "compact", "flood"},
+	Feature:     history.Ranges,
+	Tests:       []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		m := mixOf(p)
 		return withWatchers(p, m, writer{mix: m})

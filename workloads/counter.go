@@ -21,9 +21,14 @@ var counter = Workload{
 	Name:    "counter",
 	Doc:     "adds positive and negative amounts to counters and reads them; every read is within bounds",
 	Needs:   []string{"increment", "read"},
+	Writes:  []string{"increment"},
 	Feature: "counters",
 	Tests:   []history.Guarantee{history.OtherResults},
+	Options: []history.Option{writeMix},
 	Main: func(p Params) gen.Generator {
+		if p.writesInTurn() {
+			return inTurn("c", always(gen.Op{F: "increment", Value: number(0)}))
+		}
 		return gen.PerKey(max(1, p.Concurrency/workersPerCounter), func(i int) gen.Generator {
 			key, seed := fmt.Sprintf("c%d", i), int64(gen.Draw(p.Seed, i))
 			return gen.Limit(opsPerCounter, gen.Func(func(j int) gen.Op {

@@ -33,6 +33,7 @@ var durability = Workload{
 	Name:    "durability",
 	Doc:     "writes registers and reads each on every node at the end; no acknowledged write is lost",
 	Needs:   []string{"read", "write"},
+	Writes:  []string{"write"},
 	Feature: history.Registers,
 	Tests:   []history.Guarantee{history.WritesSurvive},
 	Main: func(p Params) gen.Generator {

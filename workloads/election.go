@@ -15,11 +15,12 @@ const (
 
 // election has workers campaign, resign, and read the leader in between.
 var election = Workload{
-	Name:    "election",
-	Doc:     "campaigns, resigns and reads the leader; one leader at a time, seen by every client",
-	Needs:   []string{"campaign", "resign", "leader"},
-	Feature: "elections",
-	Tests:   []history.Guarantee{history.OtherResults},
+	Name:        "election",
+	Doc:         "campaigns, resigns and reads the leader; one leader at a time, seen by every client",
+	Needs:       []string{"campaign", "resign", "leader"},
+	OtherWrites: []string{"campaign", "resign"},
+	Feature:     "elections",
+	Tests:       []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		round := []string{"campaign", "leader", "resign", "leader"}
 		return gen.PerKey(max(1, p.Concurrency/workersPerElection), func(i int) gen.Generator {

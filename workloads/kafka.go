@@ -17,10 +17,15 @@ var kafka = Workload{
 	Name:  "kafka",
 	Doc:   "sends records to logs, polls them and commits offsets; none is lost, duplicated, reordered or skipped",
 	Needs: []string{"send", "poll", "read-log"}, Optional: []string{"commit", "committed"},
+	Writes:  []string{"send", "commit"},
 	Feature: history.Logs,
 	Tests:   []history.Guarantee{history.WritesSurvive, history.OtherResults},
+	Options: []history.Option{writeMix},
 	Main: func(p Params) gen.Generator {
 		mix := logMixOf(p)
+		if p.writesInTurn() {
+			return mix.inTurn()
+		}
 		return gen.PerKey(max(1, p.Concurrency/mix.workers), func(i int) gen.Generator {
 			key, seed := fmt.Sprintf("l%d", i), int64(gen.Draw(p.Seed, i))
 			return gen.Limit(mix.length, gen.Func(func(j int) gen.Op { return mix.op(key, j, gen.Draw(seed, j)) }))
@@ -54,6 +59,15 @@ func logMixOf(p Params) logMix {
 		m.commits = 0
 	}
 	return m
+}
+
+// inTurn generates stretches of sends to new logs, and of commits of their first offsets.
+func (m logMix) inTurn() gen.Generator {
+	send := always(gen.Op{F: "send", Value: integer(firstRecord)})
+	if m.commits == 0 {
+		return inTurn("l", send)
+	}
+	return inTurn("l", send, always(gen.Op{F: "commit", Value: integer(0)}))
 }
 
 // op returns a log's i-th operation. Most polls start near the end that the log should have by

@@ -12,11 +12,12 @@ import (
 // keyRevisions combines revisions and watch for keys in different shards. Each change affects one
 // key, and revisions need to follow real time only per key.
 var keyRevisions = Workload{
-	Name:    "key-revisions",
-	Doc:     "writes single keys across shards while other clients watch and read all keys; no change is missed",
-	Needs:   []string{"revise", "watch", "read-at"},
-	Feature: history.Revisions,
-	Tests:   []history.Guarantee{history.OtherResults},
+	Name:        "key-revisions",
+	Doc:         "writes single keys across shards while other clients watch and read all keys; no change is missed",
+	Needs:       []string{"revise", "watch", "read-at"},
+	OtherWrites: []string{"revise"},
+	Feature:     history.Revisions,
+	Tests:       []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		return gen.Func(func(i int) gen.Op {
 			draw := gen.Draw(p.Seed, i)

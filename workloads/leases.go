@@ -27,8 +27,9 @@ var leases = Workload{
 	Doc:   "grants, renews and revokes leases, mixed with plain writes to the same keys; a key ends exactly with its lease",
 	Needs: []string{"change", "scan", "grant"}, Optional: []string{"renew", "revoke", "open-watch", "read-watches", "compact", "flood"},
 	Options: mixOptions, Switches: mixSwitches,
-	Feature: history.Leases,
-	Tests:   []history.Guarantee{history.OtherResults},
+	OtherWrites: []string{"change", "grant", "renew", "revoke"},
+	Feature:     history.Leases,
+	Tests:       []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		m := mixOf(p)
 		// Enough keys must be left alone until their leases end.

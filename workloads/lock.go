@@ -21,11 +21,12 @@ const (
 // lock acquires and releases locks. Each must have one holder at a time, and increasing fencing
 // tokens.
 var lock = Workload{
-	Name:    "lock",
-	Doc:     "acquires and releases locks; one holder at a time, with increasing fencing tokens",
-	Needs:   []string{"acquire", "release"},
-	Feature: "locks",
-	Tests:   []history.Guarantee{history.OtherResults},
+	Name:        "lock",
+	Doc:         "acquires and releases locks; one holder at a time, with increasing fencing tokens",
+	Needs:       []string{"acquire", "release"},
+	OtherWrites: []string{"acquire", "release"},
+	Feature:     "locks",
+	Tests:       []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		l := locking{seed: p.Seed, workers: make([]locker, p.Concurrency)}
 		for i := range max(1, p.Concurrency/workersPerLock) {

@@ -15,12 +15,13 @@ import (
 // operations performs the operations that a system file defines. The file's checks take the place
 // of checkers and final reads.
 var operations = Workload{
-	Name:     history.OwnWorkload,
-	Doc:      "the system file's own operations; its checks hold",
-	Needs:    []string{history.OwnWorkload},
-	Feature:  "the system's own operations",
-	Main:     func(p Params) gen.Generator { return ownOperations{seed: p.Seed, all: p.Operations} },
-	Checkers: func() []checker.Named { return nil },
+	Name:        history.OwnWorkload,
+	Doc:         "the system file's own operations; its checks hold",
+	Needs:       []string{history.OwnWorkload},
+	OtherWrites: []string{history.OwnWorkload},
+	Feature:     "the system's own operations",
+	Main:        func(p Params) gen.Generator { return ownOperations{seed: p.Seed, all: p.Operations} },
+	Checkers:    func() []checker.Named { return nil },
 }
 
 // templates generates nothing, since the harness schedules the commands itself.

@@ -23,8 +23,9 @@ var permission = Workload{
 	Name:  "permission",
 	Doc:   "grants and revokes permissions while users read and write; an acknowledged change applies at once, and a denied write never",
 	Needs: []string{"set-right", "use-right"}, Optional: []string{"guarded-write", "guarded-read"},
-	Feature: "permissions",
-	Tests:   []history.Guarantee{history.OtherResults},
+	OtherWrites: []string{"set-right", "guarded-write"},
+	Feature:     "permissions",
+	Tests:       []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		return gen.PerKey(max(1, p.Concurrency/workersPerKey), func(i int) gen.Generator {
 			seed, key := int64(gen.Draw(p.Seed, i)), fmt.Sprintf("user%d", i)

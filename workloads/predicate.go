@@ -22,11 +22,12 @@ const (
 // predicate inserts and updates rows, and selects those whose values lie in a range. A row that a
 // select should have found is a phantom.
 var predicate = Workload{
-	Name:    "predicate",
-	Doc:     "transactions that insert and update rows, and select them by a range of values; strict serializability, without phantoms",
-	Needs:   []string{"predicate-txn"},
-	Feature: "predicates",
-	Tests:   []history.Guarantee{history.Isolation},
+	Name:        "predicate",
+	Doc:         "transactions that insert and update rows, and select them by a range of values; strict serializability, without phantoms",
+	Needs:       []string{"predicate-txn"},
+	OtherWrites: []string{"predicate-txn"},
+	Feature:     "predicates",
+	Tests:       []history.Guarantee{history.Isolation},
 	Main: func(p Params) gen.Generator {
 		moves := []int{0, 5, 25}[gen.Below(gen.Draw(^p.Seed, 0), 3)]
 		return gen.PerKey(1, func(i int) gen.Generator {

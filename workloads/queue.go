@@ -23,6 +23,7 @@ var queue = Workload{
 	Name:    "queue",
 	Doc:     "enqueues and dequeues unique values, and drains the queues at the end; first in, first out",
 	Needs:   []string{"enqueue", "dequeue", "drain"},
+	Writes:  []string{"enqueue", "dequeue"},
 	Feature: history.Queues,
 	Tests:   []history.Guarantee{history.WritesSurvive, history.OtherResults},
 	Main: func(p Params) gen.Generator {

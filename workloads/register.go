@@ -9,6 +9,7 @@ import (
 	"rift/checker"
 	"rift/harness/gen"
 	"rift/harness/history"
+	"rift/internal/history/lastwrite"
 )
 
 // The shape of the register workload. Several workers use a key at once, which makes a history hard
@@ -26,14 +27,33 @@ var register = Workload{
 	Name:  "register",
 	Doc:   "reads, writes and compare-and-swaps of unique values on independent registers; linearizability",
 	Needs: []string{"read", "write"}, Optional: []string{"cas"},
+	Writes:  []string{"cas", lastwrite.Create, "write"},
 	Feature: history.Registers,
 	Tests:   []history.Guarantee{history.ReadsCurrent},
+	Options: []history.Option{writeMix},
 	Main: func(p Params) gen.Generator {
+		if p.writesInTurn() {
+			return registersInTurn(p)
+		}
 		groups := max(1, p.Concurrency/workersPerKey)
 		return gen.PerKey(groups, func(i int) gen.Generator { return registerKey(p, i) })
 	},
-	Final:    readKeys,
+	Final: func(p Params, keys []string, workers int) gen.Generator {
+		if p.writesInTurn() { // a single read cannot tell a lost write from a stale read
+			keys = slices.Repeat(keys, 2)
+		}
+		return readKeys(p, keys, workers)
+	},
 	Checkers: only("linearizable", checker.Linearizable{Model: checker.Register()}),
+}
+
+// registersInTurn generates stretches of writes, of cas on their keys, and of cas on missing keys.
+func registersInTurn(p Params) gen.Generator {
+	write := always(gen.Op{F: "write", Value: number(0)})
+	if !p.has("cas") {
+		return inTurn("r", write)
+	}
+	return inTurn("r", write, always(gen.Op{F: "cas", Value: json.RawMessage("[1,2]")}), always(creation))
 }
 
 // readKeys reads each key on every node, since a node's loss shows only when that node is read.

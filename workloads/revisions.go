@@ -19,8 +19,9 @@ var revisions = Workload{
 	Name:  "revisions",
 	Doc:   "writes one or more keys at a time and reads all keys at current and past revisions; every snapshot is exact",
 	Needs: []string{"revise", "read-at"}, Optional: []string{"compact"},
-	Feature: history.Revisions,
-	Tests:   []history.Guarantee{history.OtherResults},
+	OtherWrites: []string{"revise", "compact"},
+	Feature:     history.Revisions,
+	Tests:       []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		noCompact := slices.Contains(p.Without, "compact")
 		return gen.Func(func(i int) gen.Op {
@@ -44,11 +45,12 @@ var revisions = Workload{
 // watch changes keys while other clients watch them. Each client resumes where it left off, on
 // whichever node it is then connected to.
 var watch = Workload{
-	Name:    "watch",
-	Doc:     "writes one or more keys at a time while other clients watch; every change is delivered once and in order",
-	Needs:   []string{"revise", "watch"},
-	Feature: history.Watches,
-	Tests:   []history.Guarantee{history.OtherResults},
+	Name:        "watch",
+	Doc:         "writes one or more keys at a time while other clients watch; every change is delivered once and in order",
+	Needs:       []string{"revise", "watch"},
+	OtherWrites: []string{"revise"},
+	Feature:     history.Watches,
+	Tests:       []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		return gen.Func(func(i int) gen.Op {
 			if draw := gen.Draw(p.Seed, i); draw%2 == 0 {

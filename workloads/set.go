@@ -15,6 +15,7 @@ var set = Workload{
 	Name:    "set",
 	Doc:     "adds unique elements and reads the set on every node at the end; no element is lost",
 	Needs:   []string{"add", "list"},
+	Writes:  []string{"add"},
 	Feature: history.Sets,
 	Tests:   []history.Guarantee{history.WritesSurvive},
 	Main: func(Params) gen.Generator {

@@ -11,6 +11,7 @@ var setFull = Workload{
 	Name:    "set-full",
 	Doc:     "adds elements to sets and reads them throughout; every read includes all acknowledged elements",
 	Needs:   []string{"add", "list"},
+	Writes:  []string{"add"},
 	Feature: history.Sets,
 	Tests:   []history.Guarantee{history.WritesSurvive, history.ReadsCurrent},
 	Main:    func(p Params) gen.Generator { return growingSets(p, "s") },

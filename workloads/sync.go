@@ -22,11 +22,12 @@ const (
 
 // gitSync changes the same keys in a Git repository and in a store that are kept in sync.
 var gitSync = Workload{
-	Name:    "sync",
-	Doc:     "writes the same keys in a Git repository and in the store; both sides match at the end",
-	Needs:   []string{"git-write", "store-write", "secret-write", "forbidden-write", "apply", "read-both"},
-	Feature: "Git syncs",
-	Tests:   []history.Guarantee{history.OtherResults},
+	Name:        "sync",
+	Doc:         "writes the same keys in a Git repository and in the store; both sides match at the end",
+	Needs:       []string{"git-write", "store-write", "secret-write", "forbidden-write", "apply", "read-both"},
+	OtherWrites: []string{"git-write", "store-write", "secret-write", "apply"},
+	Feature:     "Git syncs",
+	Tests:       []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		return gen.Stagger(p.Seed, syncRate, gen.Func(func(i int) gen.Op { return syncOp(p, i) }))
 	},

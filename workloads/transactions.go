@@ -26,6 +26,7 @@ var listAppend = Workload{
 	Name:     "list-append",
 	Doc:      "transactions that append unique values to lists and read lists; strict serializability",
 	Needs:    []string{"txn"},
+	Writes:   []string{"txn"},
 	Feature:  history.Lists,
 	Tests:    []history.Guarantee{history.WritesSurvive, history.ReadsCurrent, history.Isolation},
 	Main:     func(p Params) gen.Generator { return groupsOfTxns(p.Seed, "append") },

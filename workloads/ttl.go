@@ -24,11 +24,12 @@ var lifetimes = []time.Duration{200 * time.Millisecond, time.Second, 3 * time.Se
 
 // ttl puts keys with a TTL and reads them. At the end it waits until all must have expired.
 var ttl = Workload{
-	Name:    "ttl",
-	Doc:     "puts keys with a TTL and reads them; no key expires early, outlives its TTL or comes back",
-	Needs:   []string{"put-ttl", "read"},
-	Feature: "expiring keys",
-	Tests:   []history.Guarantee{history.OtherResults},
+	Name:        "ttl",
+	Doc:         "puts keys with a TTL and reads them; no key expires early, outlives its TTL or comes back",
+	Needs:       []string{"put-ttl", "read"},
+	OtherWrites: []string{"put-ttl"},
+	Feature:     "expiring keys",
+	Tests:       []history.Guarantee{history.OtherResults},
 	Main: func(p Params) gen.Generator {
 		return gen.Func(func(i int) gen.Op {
 			draw := gen.Draw(p.Seed, i)

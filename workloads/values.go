@@ -26,10 +26,14 @@ var values = Workload{
 	Name:  "values",
 	Doc:   "writes, deletes and scans hot and new keys, with checksummed values up to megabytes; none is torn, foreign or stale",
 	Needs: []string{"read", "write"}, Optional: []string{"delete", "scan"},
-	Options: []history.Option{largestValue, valueMix},
+	Options: []history.Option{largestValue, valueMix, writeMix},
+	Writes:  []string{"delete", "write"},
 	Feature: history.LargeValues,
 	Tests:   []history.Guarantee{history.WritesSurvive, history.ReadsCurrent},
 	Main: func(p Params) gen.Generator {
+		if p.writesInTurn() {
+			return valuesInTurn(p)
+		}
 		if mix := p.Options[valueMix.Name]; mix == CrashMix || mix == BulkMix {
 			return crashMix(p)
 		}
@@ -41,6 +45,15 @@ var values = Workload{
 	},
 	Final:    readKeys,
 	Checkers: only("values", checker.Values{}),
+}
+
+// valuesInTurn generates stretches of writes that last, of other writes, and of their deletions.
+func valuesInTurn(p Params) gen.Generator {
+	write := func(i int) gen.Op { return opOf("write", padding.Value(i, smallValue)) }
+	if !p.has("delete") {
+		return inTurn(coldPrefix, write)
+	}
+	return inTurn(coldPrefix, write, write, always(gen.Op{F: "delete"}))
 }
 
 // valuesMix is the usual mix of the values workload.

@@ -50,6 +50,10 @@ type Workload struct {
 	// Reads lists the functions that only read, if they are not standard ones such as "read". The
 	// story of a failure then does not take their responses for acknowledged writes.
 	Reads []string
+	// Writes lists the functions whose loss in a crash its checkers notice, unless a later write
+	// hides it. A soak makes each the last write before a crash. OtherWrites lists the other
+	// functions that store something.
+	Writes, OtherWrites []string
 	// Feature is the part of the store that it uses. Tests lists the guarantees for which a passing
 	// run is evidence, and not those whose violations it easily misses: a register overwrites what
 	// it has lost. A workload that declares neither tests [history.OtherResults].
@@ -96,6 +100,14 @@ var All = []Workload{
 // first is the default.
 func Fitting(functions []string) []Workload {
 	return lists.Filter(All, func(w Workload) bool { return len(missing(w.Needs, functions)) == 0 })
+}
+
+// WritesOf returns those of a client's functions that some workload declares to store something.
+func WritesOf(functions []string) (writes []string) {
+	for _, w := range All {
+		writes = lists.AddOnce(writes, slices.Concat(w.Writes, w.OtherWrites)...)
+	}
+	return lists.Filter(writes, func(f string) bool { return slices.Contains(functions, f) })
 }
 
 // Without returns the workload's optional functions that are not among the given ones.

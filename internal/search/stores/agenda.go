@@ -162,16 +162,18 @@ func (s *Subject) listItems() error {
 	return err
 }
 
-// hits returns the [guarantee.Scope.Hits]. An item counts once its fault has taken effect in a run
-// with a verdict. It also does after several turns, since this store may give it no occasion.
-func (s *Subject) hits() map[string]bool {
-	tried := make(map[string]bool)
+// hits returns the Hits and the Unhit of the [guarantee.Scope]. An item is done once its fault has
+// hit its work in a run with a verdict.
+func (s *Subject) hits() (done map[string]bool, unhit []string) {
+	done = make(map[string]bool)
 	for _, it := range s.items {
-		if it.Hit.Name != "" {
-			tried[it.Name] = slices.Contains(s.memory.Hit, it.Name) || s.turns(it) >= maxAimed
+		if hit := slices.Contains(s.memory.Hit, it.Name); !hit && it.Hit.Name != "" && s.memory.Missed[it.Name]+s.unfit[it.Name] >= maxAimed {
+			unhit = append(unhit, it.Name)
+		} else if it.Hit.Name != "" {
+			done[it.Name] = hit
 		}
 	}
-	return tried
+	return done, unhit
 }
 
 // usualFailover returns how long a failover has usually taken in some runs, or 0. Each records only

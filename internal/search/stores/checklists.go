@@ -55,7 +55,7 @@ func (t target) key() string { return fmt.Sprint(t.style(), t.item.Test, t.item.
 // rank is lower for a target whose run does more. Runs for other targets often do the last ones.
 func (t target) rank() int {
 	switch {
-	case t.cell.Runs == 0, t.item.Test == guarantee.NoFault:
+	case t.cell.Runs == 0, t.item.Test == guarantee.NoFault, t.item.Test == guarantee.LastWrite:
 		return 0
 	case t.cell.Faults == faultclass.None, t.cell.Faults == faultclass.Mixed, t.item.Test == guarantee.Operations:
 		return 2
@@ -139,6 +139,14 @@ func (s *Subject) aimAt(t target) pick.Aim {
 		a.Objects, a.Crashes = true, test == guarantee.RequestCrash
 	case class == faultclass.Mixed:
 		a.Kinds = s.mixFor(t.cell, wanted(guarantee.Together))
+	case test == guarantee.LastWrite:
+		if s.isSound(t.cell.Guarantee, faultclass.Power) { // a power failure counts as a crash too
+			crash = cmp.Or(scope.Taking(faultclass.Power, history.EffectKill), crash)
+		}
+		a.Workload = lists.First(scope.Uses, func(w guarantee.Workload) bool { return slices.Contains(w.Writes, t.item.Of) }).Name
+		if a.Kinds, a.LastWrites = []string{crash}, true; t.item.All {
+			a.OnAll = a.Kinds
+		}
 	case test == guarantee.Failover:
 		a.Group, a.Kinds = nemesis.Takeovers, []string{scope.Taking(class, history.Effect(t.item.Of))}
 		if a.Attempts > 0 && !s.record.Replication.HasLeader || a.Attempts >= maxAimed-1 {

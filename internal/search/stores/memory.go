@@ -1,10 +1,12 @@
 package stores
 
 import (
+	"maps"
 	"path/filepath"
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
+	"rift/internal/history/injection"
 	"rift/internal/search/ledger"
 	"rift/internal/search/stores/corpus"
 	"rift/internal/search/stores/pick"
@@ -21,8 +23,10 @@ type memory struct {
 	Earlier map[string]int `json:"earlier,omitempty"`
 	Total   map[string]int `json:"total"`
 	// The next soak does not inherit the rest, since another build may use its files differently.
-	// Hit lists the items whose hit has taken effect in a run with a verdict.
+	// Hit lists the items whose fault has hit their work in a run with a verdict. Missed counts the
+	// runs in which it found no occasion.
 	Hit       []string          `json:"hit,omitempty"`
+	Missed    map[string]int    `json:"missed,omitempty"`
 	Knowledge provoke.Knowledge `json:"knowledge"`
 }
 
@@ -42,9 +46,10 @@ func (s *Subject) openMemory(system string) {
 		m.Earlier[name] = min(max(0, turns), mostTurns)
 	}
 	if len(s.record.Turns) == 0 { // the build may have changed
-		m.Hit = nil
+		m.Hit, m.Missed = nil, nil
 	}
-	s.memory, s.memory.System = *m, system
+	s.memory, s.memory.System, s.memory.Missed = *m, system, make(map[string]int)
+	maps.Copy(s.memory.Missed, m.Missed)
 }
 
 // remember learns from a run how the store does its work, and saves the memory.
@@ -57,8 +62,10 @@ func (s *Subject) remember(entry *ledger.Run, run *history.Run) {
 	if m.Knowledge.Observe(run); it.Work.Name != "" {
 		m.Knowledge.Learn(it.Work, run, entry.Replication.Events)
 	}
-	if it.Hit.Name != "" && ledger.Checked(*entry) && provoke.WasHit(run) {
+	if hit := it.Work.WasHit(run); it.Hit.Name != "" && hit && ledger.Checked(*entry) {
 		m.Hit = lists.AddOnce(m.Hit, it.Name)
+	} else if it.Hit.Name != "" && !hit && (ledger.Checked(*entry) || len(injection.Effective(run.Evidence)) == 0) { // no fault, no verdict
+		m.Missed[it.Name]++
 	}
 	s.stale, m.Total = true, make(map[string]int)
 	for _, turns := range []map[string]int{m.Earlier, s.record.Turns} {

@@ -26,7 +26,8 @@ func (s *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 	cluster := replication.Examine(run)
 	var evidence guarantee.Evidence
 	if s.series.Seeds == nil {
-		evidence = guarantee.Observe(run, made.Report, cluster)
+		w, _ := runspec.FindWorkload(run.Test.Workload) // it has run
+		evidence = guarantee.Observe(run, made.Report, cluster, w.Writes...)
 	}
 	situations := make(map[string]int)
 	if trace, err := checker.ReadTrace(run.Logs); err == nil && len(trace) > 0 { // only reference nodes have one

@@ -1,6 +1,7 @@
 package stores
 
 import (
+	"maps"
 	"slices"
 
 	"rift/harness"
@@ -8,10 +9,12 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
+	"rift/internal/history/lastwrite"
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/soak"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
+	"rift/workloads"
 )
 
 // scope returns what a soak with some kinds of fault can test.
@@ -21,9 +24,12 @@ func (s *Subject) scope(system harness.System, kinds []string) *guarantee.Scope 
 		Kinds: []string{}, Workloads: s.series.Workloads, NamedKinds: len(o.Nemesis) > 0, NamedWorkloads: o.Fixed.Workload,
 		Nodes: s.series.MaxNodes(system), Unpromised: unpromised(system, o.Set), HasFile: !slices.Contains(runspec.ReferenceSystems, o.System),
 		FixedFaults: len(o.Nemesis) > 0 && len(s.items) == 0 && !s.series.OnWasm(), OnlyStates: s.series.OnlyStates,
-		Hits: s.hits(), FailsOver: s.series.FailsOver(), KeepsQuorum: o.KeepQuorum, SkipsStates: o.Fixed.Time || s.series.OnWasm(),
+		FailsOver: s.series.FailsOver(), KeepsQuorum: o.KeepQuorum, SkipsStates: o.Fixed.Time || s.series.OnWasm(),
 	}
+	scope.Hits, scope.Unhit = s.hits()
+	functions := system.Functions()
 	if c, ok := system.(*custom.System); ok {
+		functions = slices.AppendSeq(slices.Clip(functions), maps.Keys(c.File().Client.HTTP)) // with create
 		scope.Survives, scope.KeepsQuorum = c.File().SurvivesEntries(), o.KeepQuorum || c.File().KeepQuorum && !o.Fixed.KeepQuorum
 		scope.HasObjects, scope.Stateless = c.File().ObjectStore() != "", s.series.Stateless
 		scope.Stated = classesOf(lists.Filter(scope.Survives, func(kind string) bool { return slices.Contains(kinds, kind) }))
@@ -31,9 +37,12 @@ func (s *Subject) scope(system harness.System, kinds []string) *guarantee.Scope 
 			scope.Stated |= faultclass.SetOf(faultclass.Power)
 		}
 	}
+	scope.Unchecked = workloads.WritesOf(functions)
 	for _, name := range s.series.Workloads {
 		w, _ := runspec.FindWorkload(name) // the series is prepared
-		scope.Uses = append(scope.Uses, guarantee.Workload{Name: name, Feature: w.Uses(), Tests: guarantee.Names(w.Guarantees())})
+		writes := lists.Filter(w.Writes, func(f string) bool { return lastwrite.IsCheckable(f, functions) })
+		scope.Uses = append(scope.Uses, guarantee.Workload{Name: name, Feature: w.Uses(), Tests: guarantee.Names(w.Guarantees()), Writes: writes})
+		scope.Unchecked = slices.DeleteFunc(scope.Unchecked, func(f string) bool { return slices.Contains(writes, f) })
 	}
 	soak.AddKinds(scope, kinds)
 	return scope

@@ -62,7 +62,7 @@ func (s *Subject) sequenceNamed(name string) (sequence, bool) {
 func (s *Subject) searchSources() (all []soak.Source) {
 	if s.stale || s.record.Replication != s.series.Learned {
 		_ = s.listItems() // it has succeeded before
-		s.record.Scope.Hits = s.hits()
+		s.record.Scope.Hits, s.record.Scope.Unhit = s.hits()
 	}
 	for _, q := range s.sequences() {
 		all = append(all, soak.Source{Name: q.name, Weight: q.weight, Opening: q.opening, Next: func(int) (Run, error) {

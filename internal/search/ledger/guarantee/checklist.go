@@ -19,6 +19,7 @@ const (
 	Feature      Test = "feature"    // a [history.Feature]
 	Fault        Test = "fault"      // a kind of fault
 	Crash        Test = "crash"
+	LastWrite    Test = "last-write" // a function, whose write is the last before a crash
 	Partition    Test = "partition"
 	CrashDuring  Test = "crash-during"  // a kind of disk error
 	Repair       Test = "repair"        // a kind of disk error, after which no fault restarts the nodes
@@ -62,6 +63,8 @@ func (i Item) String() string {
 		return "the fault " + i.Of
 	case Crash:
 		return crash
+	case LastWrite:
+		return crash + " right after " + i.Of
 	case Partition:
 		return "a partition"
 	case CrashDuring:
@@ -133,6 +136,8 @@ func (t Table) checklist(c Cell, milder []Cell) (l Checklist) {
 	for _, tally := range t.Evidence.Tallies {
 		if tally.Faults == c.Faults && slices.Contains(tally.Held, c.Guarantee) {
 			done, due = union(done, tally.Done), union(due, tally.Due)
+		} else if tally.Faults == c.Faults { // the workloads of some functions test other guarantees
+			done = union(done, lists.Filter(tally.Done, func(i Item) bool { return i.Test == LastWrite }))
 		}
 	}
 	if !t.Scope.survivesKills() || !showsInRecovery(c.Guarantee) {
@@ -235,11 +240,14 @@ func (s Scope) survivesKills() bool {
 	return s.Taking(faultclass.Crashes, history.EffectKill) != "" && !s.Unpromised.Has(faultclass.Crashes)
 }
 
-// features returns an item for each feature with which a cell can be tested. Any feature may crash
-// a node, but each is asked to only once.
+// features returns an item for each feature and each write function with which a cell can be
+// tested. Any feature may crash a node, but each is asked to only once.
 func (t Table) features(c Cell) (all []Item) {
 	crashes := c.Faults == faultclass.Crashes || c.Faults == faultclass.Power
 	for _, w := range t.Scope.Uses {
+		if crashes && c.Guarantee == Durability {
+			all = lists.AddOnce(all, lists.Map(w.Writes, func(f string) Item { return Item{LastWrite, f, !t.Scope.KeepsQuorum} })...)
+		}
 		if slices.Contains(w.Tests, c.Guarantee) || c.Guarantee == NoCrashes && c.Faults == faultclass.None {
 			all = lists.AddOnce(all, Item{Feature, string(w.Feature), crashes && !t.Scope.KeepsQuorum})
 		}

@@ -60,7 +60,7 @@ func tableOf(samples ...*sample) Table {
 	t.Cluster.HasLeader = true
 	t.Scope.Kinds = lists.Map(t.Scope.Faults, func(k Kind) string { return k.Name })
 	for name, test := range declared {
-		t.Scope.Uses = append(t.Scope.Uses, Workload{name, test.Feature, Names(test.Guarantees)})
+		t.Scope.Uses = append(t.Scope.Uses, Workload{Name: name, Feature: test.Feature, Tests: Names(test.Guarantees)})
 	}
 	for _, s := range samples {
 		t.Evidence.Add(Observe(&s.run, verdict.NewReport(s.results, nil), s.cluster))

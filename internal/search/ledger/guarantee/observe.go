@@ -13,13 +13,14 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/history/injection"
+	"rift/internal/history/lastwrite"
 	"rift/internal/history/replication"
 	"rift/internal/prose"
 )
 
 // Observe returns the evidence of a checked run. A guarantee that held with several classes of
-// faults at once has held with each of them.
-func Observe(run *history.Run, report verdict.Report, cluster replication.Outcome) Evidence {
+// faults at once has held with each of them. writes are those of the run's [Workload].
+func Observe(run *history.Run, report verdict.Report, cluster replication.Outcome, writes ...string) Evidence {
 	faults := injection.Effective(run.Evidence)
 	proven := lists.Filter(faults, func(f history.Evidence) bool { return f.Proven })
 	e := Evidence{Doubts: doubts(run, report, cluster.Reads), Ineffective: ineffective(run, proven)}
@@ -48,6 +49,8 @@ func Observe(run *history.Run, report verdict.Report, cluster replication.Outcom
 		}
 		if c == faultclass.Objects {
 			t.addRequests(run, proven)
+		} else if c == faultclass.Crashes || c == faultclass.Power {
+			t.addLastWrites(run, own, writes)
 		}
 		if t.Done = append(t.Done, featuresOf(run.Test, c, t.Done)...); t.Operations+t.Injected > 0 {
 			e.Tallies = append(e.Tallies, t)
@@ -97,6 +100,19 @@ func eventsOf(run *history.Run, c faultclass.Class, proven []history.Evidence, c
 		}
 	}
 	return done
+}
+
+// addLastWrites adds an item for each of some functions that a crash among some faults has tested.
+// The first guarantee that the run's workload tests must have held.
+func (t *Tally) addLastWrites(run *history.Run, faults []history.Evidence, writes []string) {
+	if len(writes) == 0 || !slices.Contains(t.Held, Name(cmp.Or(run.Test.Guarantees...))) {
+		return
+	}
+	for crash, function := range lastwrite.Tested(run, faults, t.Faults) {
+		if slices.Contains(writes, function) {
+			t.Done = lists.AddOnce(t.Done, Item{LastWrite, function, false}, Item{LastWrite, function, areAllReplicas(run.Test, crash.Nodes)})
+		}
+	}
 }
 
 // featuresOf returns the items for the feature of a run with some events. A class's mild faults,

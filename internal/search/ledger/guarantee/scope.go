@@ -2,6 +2,7 @@ package guarantee
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -18,8 +19,12 @@ type Scope struct {
 	// Faults and Uses have what those declare. Release 965c0b0b did not record them.
 	Faults []Kind     `json:"faults,omitempty"`
 	Uses   []Workload `json:"uses,omitempty"`
-	// Hits records whether each item of the search that hits some work of the store has been tried.
-	Hits map[string]bool `json:"hits,omitempty"`
+	// Unchecked lists the client's write functions whose loss none of those workloads notices.
+	Unchecked []string `json:"unchecked,omitempty"`
+	// Hits records whether each item of the search that hits some work of the store has been done.
+	// It leaves out those in Unhit, for which the store has given no occasion.
+	Hits  map[string]bool `json:"hits,omitempty"`
+	Unhit []string        `json:"unhit,omitempty"`
 	// FailsOver means that the store and the faults allow a failover, and KeepsQuorum that no fault
 	// may hit all nodes.
 	FailsOver   bool `json:"fails_over,omitempty"`
@@ -63,6 +68,7 @@ type Workload struct {
 	Name    string          `json:"name"`
 	Feature history.Feature `json:"feature"`
 	Tests   []Name          `json:"tests,omitempty"`
+	Writes  []string        `json:"writes,omitempty"` // the client's functions whose loss it notices
 }
 
 // JoinScopes returns the scope of a soak from those of two of its parts, either of which may be
@@ -82,6 +88,8 @@ func JoinScopes(a, b *Scope) *Scope {
 			joined.Hits[name] = joined.Hits[name] || tried
 		}
 	}
+	joined.Unhit = slices.DeleteFunc(union(slices.Clone(a.Unhit), b.Unhit), func(name string) bool { return joined.Hits[name] })
+	maps.DeleteFunc(joined.Hits, func(name string, _ bool) bool { return slices.Contains(joined.Unhit, name) })
 	return &joined
 }
 

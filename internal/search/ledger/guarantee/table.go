@@ -259,7 +259,7 @@ func (t Table) shortfall(c Cell) obstacle {
 		return obstacle{"The checklist needs each crash point.", "Run a soak without --run-time, on real nodes or with the native engine."}
 	case (lacks(FindPoints) || lacks(Point)) && !t.Enumeration.LacksRequired():
 		return obstacle{"Some crash states failed, had no verdict, or were left out.", "See the summary's crash states."}
-	case t.Scope.FixedFaults && (lacks(NoFault) || lacks(Milder) || lacks(RequestCrash)):
+	case t.Scope.FixedFaults && (lacks(NoFault) || lacks(Milder) || lacks(RequestCrash) || lacks(LastWrite)):
 		return obstacle{"The checklist needs runs with other faults.", "List only kinds of fault in --nemesis, or leave it out."}
 	case c.Runs == 0, c.Checklist.Done < c.Checklist.Total:
 		return obstacle{"The checklist is not done.", runLonger}
@@ -279,8 +279,15 @@ func (t Table) caveat(c Cell) string {
 			all = append(all, "It was violated together with "+(v.Needs&^faultclass.SetOf(c.Faults)).Nouns()+".")
 		}
 	}
-	if futile := lists.Filter(t.Scope.Faults, func(k Kind) bool { return k.Class == c.Faults && t.isFutile(k) }); len(futile) > 0 {
-		all = append(all, "These faults found nothing to affect: "+lists.Join(futile, ", ", func(k Kind) string { return k.Name })+".")
+	futile := lists.Map(lists.Filter(t.Scope.Faults, func(k Kind) bool { return k.Class == c.Faults && t.isFutile(k) }), func(k Kind) string { return k.Name })
+	if c.Faults == faultclass.Mixed {
+		futile = t.Scope.Unhit
+	}
+	if len(futile) > 0 {
+		all = append(all, "These faults found nothing to affect: "+strings.Join(futile, ", ")+".")
+	}
+	if c.Guarantee == Durability && len(t.Scope.Unchecked) > 0 {
+		all = append(all, "No workload of this soak checks that these writes survive: "+strings.Join(t.Scope.Unchecked, ", ")+".")
 	}
 	if len(t.Enumeration.Setups) == 0 && c.Faults == faultclass.Crashes && !t.Scope.isCommand() {
 		all = append(all, "The soak could not see the store's crash points.")

@@ -1,6 +1,7 @@
 package pick
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/history/lastwrite"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 )
@@ -26,6 +28,8 @@ type Aim struct {
 	// Objects means that requests to the S3 service fail, in place of the Kinds. With Crashes, a
 	// crash follows each.
 	Objects, Crashes bool
+	// LastWrites means that the only one of the Kinds must follow each write function in turn.
+	LastWrites bool
 	// Attempts counts the earlier runs for the same item. Each makes the next one longer.
 	Attempts int
 }
@@ -50,6 +54,8 @@ func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
 	case a.Objects:
 		*st, t.name = *objectErrors, firstWithKills
 		st.lengths = weights[time.Duration]{{1, factor * time.Minute}} // the rarer requests have their turn late
+	case a.LastWrites: // with few clients, few operations overlap
+		st.loads, st.thresholds[0].value = busyFew, usualLimits
 	case a.Lags:
 		st.lengths[0].value, st.thresholds[0].value, st.loads = factor*lagTime, mostLowest, weights[load]{{1, full}}
 	case a.Group == nemesis.Absences:
@@ -67,7 +73,26 @@ func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
 	if name == "" {
 		return o, fmt.Errorf("workload %s cannot run with the faults %s", a.Workload, strings.Join(a.Kinds, ", "))
 	}
+	if a.LastWrites {
+		o = s.withLastWrites(o, lastCrashes*int(factor))
+	}
 	return o, nil
+}
+
+// lastCrashes is how many crashes it usually takes for one to follow each of three functions.
+const lastCrashes = 14
+
+// withLastWrites returns the options of an aim with one write function at a time, and with a plan
+// that repeats its only fault. Each repetition waits until the store serves again.
+func (s Series) withLastWrites(o runspec.Options, times int) runspec.Options {
+	if w, _ := runspec.FindWorkload(o.Workload); slices.ContainsFunc(w.Options, func(o history.Option) bool { return o.Name == lastwrite.Option }) {
+		o = withDefaults(o, map[string]string{lastwrite.Option: lastwrite.InTurn})
+	}
+	kind, targets, _ := strings.Cut(o.Nemesis[1], ":")
+	target, _, _ := strings.Cut(cmp.Or(targets, nemesis.One), "+")
+	o = s.withPlan(o, nil, time.Duration(times+1)*time.Second/2)
+	o.Plan = fmt.Sprintf("lane %s at 200ms..500ms every 500ms times %d %s %s for 20ms\n", history.ProvokeLane, times, kind, target)
+	return o
 }
 
 // faults returns the value of --nemesis for the aim, or nil if the candidates do not allow it.

@@ -2,7 +2,6 @@ package pick
 
 import (
 	"cmp"
-	"maps"
 	"time"
 
 	"rift/internal/search/trial/runspec"
@@ -49,13 +48,10 @@ var (
 // cost most of such a run's time, above all if the store keeps rewriting them. Values that span
 // several sectors are still needed for a torn write.
 func withFewBytes(o runspec.Options, st *style, limits thresholds) runspec.Options {
-	set := map[string]string{workloads.LargestOption: workloads.SmallValues}
 	if st.torn && limits == usualLimits {
-		set = map[string]string{workloads.MixOption: workloads.CrashMix}
+		return withDefaults(o, map[string]string{workloads.MixOption: workloads.CrashMix})
 	}
-	maps.Copy(set, o.Set)
-	o.Set = set
-	return o
+	return withDefaults(o, map[string]string{workloads.LargestOption: workloads.SmallValues})
 }
 
 // portionLength returns how long it takes to inject so many faults one after another.

@@ -49,9 +49,8 @@ const shortRuns = 2
 // staging is like [Series.Try] for an item whose style generates its faults.
 func (s Series) staging(it Item, n uint64, system harness.System, seed int64) runspec.Options {
 	st := *it.style
-	if set := maps.Clone(it.set); set != nil {
-		maps.Copy(set, s.Options.Set)
-		s.Options.Set = set
+	if it.set != nil {
+		s.Options = withDefaults(s.Options, it.set)
 	}
 	if n < uint64(max(it.Opening, shortRuns)) {
 		limits := lowLimits
@@ -111,6 +110,12 @@ func (s Series) withSwitches(o runspec.Options, it Item, n uint64, system harnes
 	if _, sized := lists.Find(w.Options, func(o history.Option) bool { return o.Name == workloads.LargestOption }); sized && it.style != nil {
 		set[workloads.LargestOption] = workloads.SmallValues // the runs with random faults have large ones
 	}
+	return withDefaults(o, set)
+}
+
+// withDefaults returns the options with further values for --set, unless they have their own.
+func withDefaults(o runspec.Options, set map[string]string) runspec.Options {
+	set = maps.Clone(set)
 	maps.Copy(set, o.Set)
 	o.Set = set
 	return o

@@ -47,10 +47,12 @@ func (k *Knowledge) Learn(w Work, run *history.Run, events replication.Events) {
 	}
 }
 
-// WasHit reports whether a [Hit] has taken effect in a run.
-func WasHit(run *history.Run) bool {
+// WasHit reports whether a [Hit] has taken effect during the work in a run. One that has stopped
+// waiting for its event may have come after the work, unless that goes on all the time.
+func (w Work) WasHit(run *history.Run) bool {
 	return slices.ContainsFunc(injection.Effective(run.Evidence), func(e history.Evidence) bool {
-		return e.Proven && slices.ContainsFunc(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault && f.Trigger != nil })
+		inTime := w.Activity == Serving || e.Event != nil && !e.Event.Nearest
+		return e.Proven && inTime && slices.ContainsFunc(run.Plan.Faults, func(f history.PlannedFault) bool { return f.ID == e.Fault && f.Trigger != nil })
 	})
 }
 
