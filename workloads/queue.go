@@ -26,7 +26,11 @@ var queue = Workload{
 	Writes:  []string{"enqueue", "dequeue"},
 	Feature: history.Queues,
 	Tests:   []history.Guarantee{history.WritesSurvive, history.OtherResults},
+	Options: []history.Option{writeMix},
 	Main: func(p Params) gen.Generator {
+		if p.writesInTurn() {
+			return gen.Func(queuesInTurn)
+		}
 		queues, limit := max(1, p.Concurrency/workersPerQueue), opsPerQueue
 		if p.Unordered {
 			queues, limit = min(queues, lastingQueues), math.MaxInt
@@ -47,6 +51,16 @@ var queue = Workload{
 		return gen.Phases(eachKey(keys, drain), gen.EachNode(eachKey(slices.Repeat(keys, 2), drain)))
 	},
 	Checkers: only("total-queue", checker.TotalQueue{FIFO: true}),
+}
+
+// queuesInTurn returns the i-th operation of stretches like those of [inTurn]. One queue gets no
+// dequeue, since an indeterminate one would explain a lost value.
+func queuesInTurn(i int) gen.Op {
+	turn := i / stretch % 3
+	if turn == 2 {
+		return gen.Op{F: "dequeue", Key: "q1"}
+	}
+	return gen.Op{F: "enqueue", Key: fmt.Sprint("q", turn), Value: number(i)}
 }
 
 // enqueues reports whether the nth operation on a queue is an enqueue. A queue that lasts would

@@ -31,6 +31,8 @@ type world struct {
 	backups  []map[string]json.RawMessage // by number
 	h        history.History
 	next     int // process
+
+	beforeEffect func() // may be nil
 }
 
 // call is what one worker is about.
@@ -98,6 +100,9 @@ func (w *world) time() time.Duration { return w.waited + time.Duration(len(w.h))
 // effect carries the operation out, or not.
 func (w *world) effect(c *call) {
 	const lag = 300 // effects, between old and now
+	if w.beforeEffect != nil {
+		w.beforeEffect()
+	}
 	if w.effects++; w.old == nil || w.effects%lag == 0 {
 		w.old = maps.Clone(w.now)
 	}

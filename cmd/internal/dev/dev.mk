@@ -25,6 +25,7 @@ sequences: ## run SEQUENCES (10000) of calls on sockets and pipes on Linux and i
 verdicts: rift ## check the verdicts of CASES (1000) generated suites and stores, and of CLUSTERS (300): CONTRIBUTING.md
 	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run 'TestGenerated(Cases|Environments)' -rift $(abspath $(RIFT)) -cases $(or $(CASES),1000)
 	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run TestGeneratedClusters -rift $(abspath $(RIFT)) -cases $(or $(CLUSTERS),300)
+	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run TestEachUnsyncedFunction -rift $(abspath $(RIFT)) -cases $(or $(JOURNALS),12)
 
 changes: rift ## measure --base and bisecting on generated Git histories
 	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/changes -all

@@ -107,8 +107,9 @@ func changes(o history.Operation) bool {
 // it may be concurrent or indeterminate, since that could explain what the read returns.
 func wouldShow(ops []history.Operation, write history.Operation, lost time.Duration) bool {
 	reader := readers[write.F]
-	if reader == "" { // no other write replaces it, so the final reads show it
-		return true
+	if reader == "" { // no other write replaces it, so only an indeterminate dequeue can hide its loss
+		takes := func(o history.Operation) bool { return o.F == "dequeue" && o.Key == write.Key && o.Pending() }
+		return write.F != "enqueue" || !slices.ContainsFunc(ops, takes)
 	}
 	changed := write.F != "delete"
 	for _, o := range ops {

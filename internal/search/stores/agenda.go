@@ -84,6 +84,8 @@ func (s *Subject) byPriority() []pick.Item {
 			ranks[it.Name] = []float64{1, earlier}
 		case turns == 0:
 			ranks[it.Name] = []float64{2, earlier}
+		case it.Hit.Name != "" && !slices.Contains(s.memory.Hit, it.Name) && turns < maxAimed: // a checklist lacks it
+			ranks[it.Name] = []float64{3}
 		default:
 			ranks[it.Name] = []float64{3, turns / float64(it.Weight) * math.Sqrt(cmp.Or(costs[it.Name], costs[""], 1))}
 		}
