@@ -2,10 +2,13 @@ package stores
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"testing"
 
+	"rift/harness/history"
 	"rift/harness/need"
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
@@ -40,12 +43,57 @@ func TestEachItemOfAChecklistGetsARunWithItsClass(t *testing.T) {
 			run, err := s.series.aimed(s.aimAt(target), "", n)
 			tests := func(w guarantee.Workload) bool { return w.Name == run.Test.Workload }
 			switch c, item := target.cell, target.item; {
+			case err == nil && item.Test == guarantee.LastWrite:
+				if w := lists.First(record.Scope.Uses, tests); !slices.Contains(w.Writes, item.Of) || !strings.Contains(run.Test.Plan, " power all ") {
+					t.Errorf("%s lacks %s, and gets %s with %q", target.style(), item, w.Name, run.Test.Plan)
+				}
 			case err != nil, classesOf(run.Faults).Class() != c.Faults && (item.Test != guarantee.Feature || !classesOf(run.Faults).Has(c.Faults)),
 				!slices.ContainsFunc(record.Scope.Testing(c.Guarantee), tests),
 				item.Test == guarantee.Feature && string(run.Test.Feature) != item.Of,
 				(item.Test == guarantee.Fault || item.Test == guarantee.CrashDuring) && !slices.Contains(run.Faults, item.Of):
 				t.Errorf("%s lacks %s, and gets %s with %v: %v", target.style(), item, run.Test.Workload, run.Faults, err)
 			}
+		}
+	}
+}
+
+func TestEachDeclaredWriteFunctionIsRequiredOrNamed(t *testing.T) {
+	const file = "program: /bin/true\nport: 80\nhttp: {read: GET /$KEY, write: PUT /$KEY/$VALUE, cas: PUT /$KEY/$OLD/$NEW, %sacquire: POST /a/$KEY, release: POST /r/$KEY}\n"
+	for create, want := range map[string]string{"": "[cas write] [acquire release]", "create: POST /$KEY/$NEW, ": "[cas create write] [acquire release]"} {
+		scope := begun(t, simulatedFile(t, fmt.Sprintf(file, create)), t.TempDir()).record.Scope
+		var writes []string
+		for _, w := range scope.Uses {
+			writes = lists.AddOnce(writes, w.Writes...)
+		}
+		if got := fmt.Sprint(writes, scope.Unchecked); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestAHitCountsOnlyAtItsEventInARunWithAVerdict(t *testing.T) {
+	const name = "kills during recovery"
+	atEvent, anyway := history.Evidence{Proven: true, Event: new(history.Event)}, history.Evidence{Proven: true}
+	for i, c := range []struct {
+		outcome ledger.Outcome
+		hit     history.Evidence
+		want    string // whether it is done, listed, and left out
+	}{
+		{ledger.OutcomeValid, atEvent, "true true false"},
+		{ledger.OutcomeUnknown, atEvent, "false true false"},
+		{ledger.OutcomeUnknown, anyway, "false true false"},
+		{ledger.OutcomeValid, anyway, "false false true"},
+	} {
+		s := begun(t, simulatedFile(t, replicated), t.TempDir())
+		c.hit.Step = history.StepInject
+		run := &history.Run{Evidence: []history.Evidence{c.hit}, Plan: history.Plan{Faults: []history.PlannedFault{{Trigger: new(history.Trigger)}}}}
+		for range maxAimed {
+			s.record.Turns[name]++
+			s.remember(&ledger.Run{Source: name, Outcome: c.outcome}, run)
+		}
+		hits, unhit := s.hits()
+		if done, listed := hits[name]; fmt.Sprint(done, listed, slices.Contains(unhit, name)) != c.want {
+			t.Errorf("case %d: got %v and %v, want %s", i, hits, unhit, c.want)
 		}
 	}
 }

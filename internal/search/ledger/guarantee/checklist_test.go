@@ -3,6 +3,7 @@ package guarantee
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -111,6 +112,37 @@ func TestAChecklistFollowsFromWhatTheStoreDid(t *testing.T) {
 		table := thoroughTable()
 		if c.change(&table); missing(table, "crashes") != c.want {
 			t.Errorf("case %d lacks %q, want %q", i, missing(table, "crashes"), c.want)
+		}
+	}
+}
+
+func TestEachWriteFunctionMustBeTheLastBeforeACrash(t *testing.T) {
+	const lacking = "a crash of all nodes right after cas"
+	for name, c := range map[string]struct {
+		change func(*sample)
+		want   string
+	}{
+		"it is tested":         {func(*sample) {}, "nothing"},
+		"a write follows it":   {func(s *sample) { s.run.History[0].F, s.run.History[1].F = "write", "write" }, lacking},
+		"one node crashes":     {func(s *sample) { s.run.Evidence[0].Nodes = everyNode[:1] }, lacking},
+		"its checker gives up": {func(s *sample) { s.results[0].Verdict = verdict.Unknown }, lacking},
+		"its checker fails":    {func(s *sample) { s.results[0].Verdict = verdict.Invalid }, lacking},
+	} {
+		s := newSample("register", "kill")
+		s.run.Test.Guarantees, s.run.Evidence[0].Nodes, s.run.History = []history.Guarantee{history.ReadsCurrent}, everyNode, nil
+		for i, at := range []time.Duration{990, 995, 2000, 2005} {
+			op := history.Op{Index: i, Time: at * time.Millisecond, Type: []history.Type{history.Invoke, history.OK}[i%2], F: []string{"cas", "read"}[i/2]}
+			s.run.History = append(s.run.History, op)
+		}
+		c.change(s)
+		table := thoroughTable()
+		table.Scope.Uses, table.Scope.Unchecked = append(table.Scope.Uses, Workload{Name: "register", Writes: []string{"cas"}}), []string{"transfer"}
+		table.Evidence.Add(Observe(&s.run, verdict.NewReport(s.results, nil), s.cluster, "cas", "write"))
+		if got := missing(table, "crashes"); got != c.want {
+			t.Errorf("%s: it lacks %q, want %q", name, got, c.want)
+		}
+		if cell := Find(table.Cells(), Durability, "crashes"); cell.Result == Held && !strings.Contains(cell.Reason, "transfer") {
+			t.Errorf("the cell does not name the unchecked function: %q", cell.Reason)
 		}
 	}
 }

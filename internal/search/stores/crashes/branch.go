@@ -82,7 +82,7 @@ func (s Setup) branch(t task) Branch {
 		plan = nil
 	}
 	b := Branch{key: t.key(), fault: len(plan) + own + 1}
-	b.Brief.Sampled = !s.risksOldData(t)
+	b.Brief.Sampled = !s.risksOldData(t) && s.maySample()
 	b.class = stateClass{s.Name, b.Brief.Sampled, own < len(faults)-1}
 	if s.options.Nodes == 1 && t.state.Kind == power {
 		b.Brief.Lists = t.state.Fault == s.crash()

@@ -125,7 +125,7 @@ func (b *Brancher) Next() (group []Branch) {
 	setup.options.Seed = b.seedOf(setup)
 	if b.claimed[first.key()] = true; first.point == nil {
 		// If a later one finds rare work, the branches there read all keys.
-		brief := history.Brief{Sampled: first.setup > 0 && !setup.HasPeers()}
+		brief := history.Brief{Sampled: first.setup > 0 && !setup.HasPeers() && setup.maySample()}
 		return []Branch{{Options: setup.recording(first.record.Problem == ""), Records: true, AtRequest: setup.requests, Brief: brief, key: first.key()}}
 	}
 	tasks = slices.DeleteFunc(tasks, func(t task) bool { return t.setup != first.setup || t.rank > first.rank })

@@ -46,6 +46,11 @@ func (s Setup) HasRequests() bool { return s.requests }
 // HasPeers reports whether the setup has several nodes.
 func (s Setup) HasPeers() bool { return s.options.Nodes > 1 }
 
+// maySample reports whether a run has a verdict although it reads back only some keys.
+func (s Setup) maySample() bool {
+	return !slices.Contains([]history.Feature{history.Queues, history.Logs}, runspec.FeatureOf(s.options.Workload))
+}
+
 // A difference decides which states a setup has at a point that another setup has too.
 type difference int
 

@@ -40,11 +40,17 @@ static void store(const char *function, char how, const char *key, const char *t
   apply(&r);
 }
 
+static void unescape(char *to) {
+  for (const char *from = to; (*to = *from); to++, from++)
+    if (*from == '%') sscanf(from + 1, "%2hhx", to), from += 2;
+}
+
 static void serve(int client) {
   char request[4096] = "", f[16] = "", key[63] = "", a[448] = "", b[448] = "";
   for (int have = 0, n; !strstr(request, "\r\n\r\n"); have += n)
     if ((n = read(client, request + have, sizeof request - 1 - have)) <= 0) return;
   sscanf(request, "POST /%15[^/]/%62[^/ ]/%447[^/ ]/%447[^/ ]", f, key, a, b);
+  unescape(a);
   char *text = *find(key), *body = calloc(1, strlen(text) + 32), head[99];
   int status = 200;
 #define IS(function) !strcmp(f, function)
