@@ -18,7 +18,7 @@ var writeMix = history.Option{
 func (p Params) writesInTurn() bool { return p.Options[writeMix.Name] == lastwrite.InTurn }
 
 // stretch is how many operations in a row have the same function.
-const stretch = 12
+const stretch = 16
 
 // inTurn generates a stretch of operations with each of some functions, and then starts again. Each
 // operation has a new key, except that a delete, a commit, or a cas that expects a value changes a

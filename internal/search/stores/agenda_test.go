@@ -132,7 +132,7 @@ func TestMixedFaultsGetNoTickUntilEachWorkHasBeenHit(t *testing.T) {
 		outcome          ledger.Outcome
 		tookEffect, want bool
 	}{{ledger.OutcomeUnknown, true, true}, {ledger.OutcomeValid, false, true}, {ledger.OutcomeValid, true, false}} {
-		run := &history.Run{Evidence: []history.Evidence{{Fault: 1, Step: history.StepInject, Proven: c.tookEffect}}}
+		run := &history.Run{Evidence: []history.Evidence{{Fault: 1, Step: history.StepInject, Proven: c.tookEffect, Event: new(history.Event)}}}
 		run.Plan.Faults = []history.PlannedFault{{ID: 1, Trigger: &history.Trigger{On: history.OnRareCode}}}
 		for _, it := range s.items {
 			s.remember(&ledger.Run{Source: it.Name, Outcome: c.outcome}, run)

@@ -55,7 +55,9 @@ func (t target) key() string { return fmt.Sprint(t.style(), t.item.Test, t.item.
 // rank is lower for a target whose run does more. Runs for other targets often do the last ones.
 func (t target) rank() int {
 	switch {
-	case t.cell.Runs == 0, t.item.Test == guarantee.NoFault, t.item.Test == guarantee.LastWrite:
+	case t.item.Test == guarantee.NoFault, t.item.Test == guarantee.LastWrite: // no other run does those
+		return -1
+	case t.cell.Runs == 0:
 		return 0
 	case t.cell.Faults == faultclass.None, t.cell.Faults == faultclass.Mixed, t.item.Test == guarantee.Operations:
 		return 2

@@ -55,7 +55,8 @@ func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
 		*st, t.name = *objectErrors, firstWithKills
 		st.lengths = weights[time.Duration]{{1, factor * time.Minute}} // the rarer requests have their turn late
 	case a.LastWrites: // with few clients, few operations overlap
-		st.loads, st.thresholds[0].value = busyFew, usualLimits
+		twoEach := runspec.Traffic{Clients: values{"2n"}, Rate: values{"90..120"}}
+		st.loads, st.thresholds[0].value = weights[load]{{1, load{twoEach, twoEach}}}, usualLimits
 	case a.Lags:
 		st.lengths[0].value, st.thresholds[0].value, st.loads = factor*lagTime, mostLowest, weights[load]{{1, full}}
 	case a.Group == nemesis.Absences:
@@ -80,7 +81,7 @@ func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
 }
 
 // lastCrashes is how many crashes it usually takes for one to follow each of three functions.
-const lastCrashes = 14
+const lastCrashes = 16
 
 // withLastWrites returns the options of an aim with one write function at a time, and with a plan
 // that repeats its only fault. Each repetition waits until the store serves again.
