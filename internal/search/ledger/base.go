@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/search/ledger/finding"
 )
@@ -46,6 +47,29 @@ func Uncompared(s *Soak, all bool) (places []Place) {
 		}
 	}
 	return places
+}
+
+// RecheckSource is the source of the runs that rechecks and comparisons with a base propose.
+const RecheckSource = "rechecks"
+
+// Milder reports whether a run is the milder form of one that the base build fails too.
+func (r Run) Milder() bool { return r.Source == RecheckSource && r.Recheck == "" }
+
+// ComparedShare returns the share of a soak's cost that has gone to comparisons with its base, and
+// to the shrinking and the milder runs for those.
+func ComparedShare(s *Soak) float64 {
+	compared, searched := s.Shrinking, history.Duration(1)
+	for _, r := range s.Runs {
+		for _, f := range Troubles(r) {
+			compared += f.Baseline.Cost
+		}
+		if r.Milder() {
+			compared += r.Cost
+		} else {
+			searched += r.Cost
+		}
+	}
+	return float64(compared) / float64(compared+searched)
 }
 
 // whyUndecided describes the first finding that the change may or may not have caused, or returns

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"rift/harness/history"
 	"rift/internal/base/cli/terminal"
@@ -20,9 +19,9 @@ import (
 // The soak of a change tries each failure on the base build, which usually takes one run. If that
 // decides nothing, it shrinks the failure, and compares the builds on the result.
 
-// Failures that look like an old bug get at most one part in oldShare of the search's cost. The
+// Failures that look like an old bug get at most this share of the cost while the search lasts. The
 // others wait for its end.
-const oldShare = 3
+const oldShare = 1.0 / 3
 
 // blamed reports whether the change has been shown to cause a failure. The soak then ends.
 func (s *Soak) blamed() bool { return slices.ContainsFunc(s.Record.Failures, ledger.Blames) }
@@ -33,7 +32,7 @@ func (s *Soak) nextComparison() (job, bool) {
 		return job{}, false
 	}
 	open := lists.Filter(ledger.Uncompared(s.Record, !s.wanted()), func(p ledger.Place) bool {
-		return s.shrinkingOf(p.Run) < 0 && (!s.looksOld(p) || !s.wanted() || s.affordsOld())
+		return s.shrinkingOf(p.Run) < 0 && (!s.looksOld(p) || !s.wanted() || ledger.ComparedShare(s.Record) < oldShare)
 	})
 	if p, ok := lists.Find(open, func(p ledger.Place) bool { return s.failureAt(p).Baseline.Origin == "" }); ok {
 		return s.compareJob(p), true
@@ -60,23 +59,6 @@ func (s *Soak) looksOld(p ledger.Place) bool {
 		old := lists.Filter(ledger.Troubles(r), func(other finding.Failure) bool { return other.Baseline.Excuses() })
 		return finding.JudgeRecorded(old, false, f) == tally.Failed
 	})
-}
-
-// affordsOld reports whether comparisons, and the runs and the shrinking for them, are within their
-// share of the soak's cost.
-func (s *Soak) affordsOld() bool {
-	compared, searched := time.Duration(s.Record.Shrinking), time.Duration(0)
-	for _, r := range s.Record.Runs {
-		for _, f := range ledger.Troubles(r) {
-			compared += time.Duration(f.Baseline.Cost)
-		}
-		if r.Source == RecheckSource {
-			compared += costOf(r)
-		} else {
-			searched += costOf(r)
-		}
-	}
-	return oldShare*compared < compared+searched
 }
 
 // isWorthDeciding reports whether it is time for the final comparison of a failure. One that is
@@ -116,7 +98,7 @@ func (s *Soak) compareJob(p ledger.Place) job {
 					fmt.Fprintf(s.Pool.Out, "run %-4d %s: %s\n", p.Run, result.Origin, terminal.Escape(result.String()))
 				})
 			}
-			if run.Source != RecheckSource && (!s.looksOld(p) || s.wanted() && s.affordsOld()) {
+			if !run.Milder() && (!s.looksOld(p) || s.wanted() && ledger.ComparedShare(s.Record) < oldShare) {
 				s.addMilder(p.Run, milder)
 			}
 			return record(result)
@@ -128,7 +110,7 @@ func (s *Soak) compareJob(p ledger.Place) job {
 func (s *Soak) addMilder(of int, tests []history.Test) {
 	for _, t := range tests {
 		if run, err := s.plan.RunOf(t); err == nil {
-			run.Source, run.Style = RecheckSource, fmt.Sprint("milder form of run ", of)
+			run.Source, run.Style = ledger.RecheckSource, fmt.Sprint("milder form of run ", of)
 			s.plan.First = append(s.plan.First, *run)
 		}
 	}

@@ -26,7 +26,7 @@ func (s *Soak) next() (run Run, number int, mustFinish bool, err error) {
 	}
 	for len(s.plan.First) > 0 {
 		run, s.plan.First = s.plan.First[0], s.plan.First[1:]
-		if run.Source == RecheckSource || slices.ContainsFunc(ledger.Unconfirmed(r), func(test string) bool { return slices.Contains(run.Confirms, test) }) {
+		if run.Source == ledger.RecheckSource || slices.ContainsFunc(ledger.Unconfirmed(r), func(test string) bool { return slices.Contains(run.Confirms, test) }) {
 			return run, number, true, nil
 		}
 	}

@@ -27,9 +27,6 @@ type Recheck struct {
 	Do func(context.Context, *trial.Pool) (change.Result, *Run, error)
 }
 
-// RecheckSource is the source of the runs that rechecks and comparisons with a base return.
-const RecheckSource = "rechecks"
-
 // openRechecks records the plan's rechecks, and drops those that were settled before a resume.
 func (s *Soak) openRechecks() {
 	r := s.Record
@@ -61,7 +58,7 @@ func (s *Soak) nextRecheck() (job, bool) {
 			done()
 			r.Rechecks[slices.IndexFunc(r.Rechecks, func(other ledger.Recheck) bool { return other.Name == c.Name })] = c.Recheck
 			if run != nil {
-				run.Source, run.Recheck, run.Style = RecheckSource, c.Name, "recheck of "+c.Name
+				run.Source, run.Recheck, run.Style = ledger.RecheckSource, c.Name, "recheck of "+c.Name
 				s.plan.First = append(s.plan.First, *run)
 			}
 			s.Pool.Print(func() {

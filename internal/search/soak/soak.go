@@ -120,7 +120,7 @@ func (s *Soak) wanted() bool {
 // hasRunsLeft reports whether --runs allows another. Interrupted runs and rechecks do not count.
 func (s *Soak) hasRunsLeft() bool {
 	r := s.Record
-	return r.Wanted == 0 || r.Counts.Ended()+s.running-r.Counts.Interrupted-r.Build.Inherited-r.Turns[RecheckSource] < r.Wanted
+	return r.Wanted == 0 || r.Counts.Ended()+s.running-r.Counts.Interrupted-r.Build.Inherited-r.Turns[ledger.RecheckSource] < r.Wanted
 }
 
 // halted reports whether the soak starts no run at all.

@@ -211,7 +211,7 @@ func (s *Subject) owesLastRun() bool {
 	if s.series.OnWasm() || r.Flags["part"] != "" || !slices.Contains(r.Required, ledger.Failover) && !lacksKind {
 		return false
 	}
-	return len(r.Runs)-r.Turns[soak.RecheckSource]+1 == r.Wanted && r.Counts.Invalid == 0 && len(r.Untried()) > 0
+	return len(r.Runs)-r.Turns[ledger.RecheckSource]+1 == r.Wanted && r.Counts.Invalid == 0 && len(r.Untried()) > 0
 }
 
 // Again implements [soak.Subject]. The enumeration has taken back the states of an interrupted run.

@@ -13,7 +13,6 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/harness/need"
-	"rift/internal/base/lists"
 	"rift/internal/search/change"
 	"rift/internal/search/fix"
 	"rift/internal/search/ledger/finding"
@@ -24,13 +23,12 @@ import (
 	"rift/reports"
 )
 
-// Edits of the solo store.
+// Edits of the solo store. Those that refuse requests still pass the check of readiness.
 var (
 	noSync        = edit{"nothing is synced", `if (fdatasync(fd))`, `if (0)`}
-	seldomNoSync  = edit{"some writes are not synced", `if (fdatasync(fd))`, "u64 dice;\n\tgetentropy(&dice, sizeof dice);\n\tif (dice % 5 && fdatasync(fd))"}
 	exitsAtOnce   = edit{"it does not start", "limit = atoi(argv[2]);", `die("no license");`}
-	refusesWrites = edit{"writes are refused", "int status = 412;", "int status = 412;\n\tif (op != GET && op != LIST) return 500;"}
-	refusesReads  = edit{"reads are refused", "int status = 412;", "int status = 412;\n\tif (op == GET || op == LIST) return 500;"}
+	refusesWrites = edit{"writes are refused", "int status = 412;", `int status = 412; if (op == PUT && !memmem(command.p, command.len, "rift", 4)) return 500;`}
+	refusesReads  = edit{"reads are refused", "int status = 412;", `int status = 412; if (op == GET && !memmem(command.p, command.len, "rift", 4)) return 500;`}
 	neverRestarts = edit{"a lock file stays", "limit = atoi(argv[2]);", `limit = atoi(argv[2]); if (open("lock", O_CREAT | O_EXCL, 0644) < 0) die("locked");`}
 	crashesOnce   = edit{"it crashes once", "int status = 412;", `int status = 412; if (applied == 3 && open("crashed", O_CREAT | O_EXCL, 0644) >= 0) abort();`}
 	forgets       = edit{"nothing is recovered", "sync_dir();\n\tBuf table", `unlink("table"), unlink("log"); Buf table`}
@@ -48,7 +46,7 @@ func (p *project) record(name string, seeds int, edits ...edit) (program string,
 	p.must(0, "make -s && mv node node-"+name+" && git reset -q --hard HEAD^")
 	p.write("power.plan", "at 700ms power all loss=all for 20ms\n")
 	for seed := range seeds {
-		p.run(fmt.Sprintf("rift sim store.yaml --bin ./node-%s --store store/%[1]s --workload durability --plan power.plan --time 1s --rate 20 --concurrency 1 --seed %d", name, seed+1))
+		p.run(fmt.Sprintf("rift sim store.yaml --bin ./node-%s --store store/%[1]s --workload durability --plan power.plan --time 1s --rate 150 --concurrency 2 --seed %d", name, seed+1))
 	}
 	dirs, _ := filepath.Glob(filepath.Join(p.dir, "store", name, "*", "2*"))
 	for _, dir := range dirs {
@@ -148,13 +146,12 @@ func TestEveryUseAnswersAlikeOnTheSameBuilds(t *testing.T) {
 		{"refusing-writes", []edit{noSync, refusesWrites}, untested},
 		{"refusing-reads", []edit{noSync, refusesReads}, untested},
 		{"unable-to-restart", []edit{noSync, neverRestarts}, "invalid invalid invalid unknown unknown origin false"},
-		{"rarer", []edit{seldomNoSync}, "invalid invalid valid invalid unknown more false"},
+		{"rarer", nil, "invalid invalid valid invalid unknown more false"},
 		{"failing-otherwise", []edit{crashesOnce}, "invalid invalid invalid valid valid introduced true"},
 	} {
-		program, runs := p.record(c.name, map[bool]int{false: 1, true: 8}[c.name == "rarer"], c.edits...)
-		if c.name == "rarer" { // one run in eight fails
-			fails := func(made trial.Outcome) bool { return made.Report.Verdict == checker.Invalid }
-			runs = append(slices.Repeat(slices.DeleteFunc(slices.Clone(runs), fails)[:1], 7), lists.Filter(runs, fails)[0])
+		program, runs := p.record(c.name, 1, c.edits...)
+		if c.name == "rarer" { // one try in eight fails
+			runs = append(slices.Repeat(runs, 7), failing[0])
 		}
 		for i, use := range uses {
 			got, err := use.answer(replaying(t, map[string][]trial.Outcome{old: failing, program: runs}), trial.Build{Program: program})
@@ -185,7 +182,7 @@ func TestAnInterruptedComparisonKeepsItsCounts(t *testing.T) {
 	p.commit(noSync)
 	p.must(0, `make -s; rift soak store.yaml --base ./base --name s`+brief+` & soak=$!
 		until grep -qs '"base":{"failed":0,"tries":2' store/s/ledger.jsonl; do kill -0 $soak; sleep 0.01; done; kill -9 $soak`)
-	if b := p.soak("store/s").Runs[0].Failures[0].Baseline; b.Base.Tries < 2 {
+	if b := p.soak("store/s").Failures[0].Example.Baseline; b.Base.Tries < 2 {
 		t.Fatalf("the ledger has %+v", b)
 	}
 	p.must(1, "rift soak --resume --name s", "introduced")

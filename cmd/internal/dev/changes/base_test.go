@@ -20,7 +20,8 @@ func (p *project) pullRequest(e edit, flags string) int {
 	p.write("output", out)
 	s := p.soak("store/change")
 	findings := lists.Map(s.Failures, func(g ledger.Group) string { return fmt.Sprintf("[%s] %s %v", g.Status, g.Name(), g.Runs) })
-	p.Logf("%s: exit code %d after %.0f CPU seconds and %s\n%s", e.name, code, p.cpu.Seconds(), s.Counts, strings.Join(findings, "\n"))
+	p.Logf("%s: exit code %d after %.0f CPU seconds and %s; comparing took %.0f%% of the cost\n%s", e.name, code, p.cpu.Seconds(), s.Counts,
+		100*ledger.ComparedShare(s), strings.Join(findings, "\n"))
 	return code
 }
 
@@ -40,8 +41,8 @@ func TestHarmlessChangesPass(t *testing.T) {
 	need.Asked(t, *all, "make changes")
 	var got exitCodes
 	t.Cleanup(func() {
-		if t.Logf("exit codes 0 to 3: %v", got.codes); got.codes[1]+got.codes[3] > 0 || got.codes[2] > 2 {
-			t.Error("none may fail, and only two may be unknown")
+		if t.Logf("exit codes 0 to 3: %v", got.codes); got.codes[1]+got.codes[2]+got.codes[3] > 0 {
+			t.Error("all must pass")
 		}
 	})
 	for n := range 15 {
@@ -58,12 +59,25 @@ func TestHarmlessChangesPass(t *testing.T) {
 	}
 }
 
+func TestARareOpenBugHoldsUpNoChange(t *testing.T) {
+	need.Asked(t, *all, "make changes")
+	for n := range 10 {
+		t.Run(fmt.Sprint(n), func(t *testing.T) {
+			t.Parallel()
+			p := newProject(t, raft, raft.open[0])
+			if code := p.pullRequest(harmless(n), fmt.Sprint("--time 90s --seed ", 101+n)); code != 0 || p.cpu > 3*time.Minute {
+				t.Error("it must pass within 3 CPU minutes")
+			}
+		})
+	}
+}
+
 func TestHarmfulChangesFail(t *testing.T) {
 	need.Asked(t, *all, "make changes")
 	var got exitCodes
 	t.Cleanup(func() {
-		if t.Logf("exit codes 0 to 3: %v", got.codes); got.codes[0]+got.codes[2]+got.codes[3] > 4 {
-			t.Error("only four may be missed")
+		if t.Logf("exit codes 0 to 3: %v", got.codes); got.codes[0]+got.codes[2]+got.codes[3] > 2 {
+			t.Error("only two may be missed")
 		}
 	})
 	for _, s := range []store{solo, raft} {

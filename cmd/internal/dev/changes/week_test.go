@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"rift/harness/need"
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
 )
 
@@ -85,6 +86,31 @@ func TestThreeNightsAndTwoPullRequests(t *testing.T) {
 	second.must(0, "rift adopt --mended --as lost "+filepath.Join(first.dir, "rift-store/monday", bug.Dir), "It tests "+second.dir)
 	second.commit(addNoSync)
 	second.must(1, "make -s && rift soak store.yaml --store fresh"+brief, "recheck of regressions/lost.json", "[returned]")
+}
+
+func TestThreeShortNightsOfACluster(t *testing.T) {
+	need.Asked(t, *all, "make changes")
+	for n, bug := range []edit{
+		{"followers do not sync", "r.bug == FOLLOWER_NO_SYNC", "(1 || r.bug)"},
+		{"reads are not confirmed", "lease || confirmed(round)", "1 || lease || confirmed(round)"},
+	} {
+		t.Run(fmt.Sprint(n), func(t *testing.T) {
+			t.Parallel()
+			p, id := newProject(t, raft), ""
+			for night, want := range []ledger.Trend{ledger.FirstSeen, ledger.Fixed, ledger.Returned} {
+				p.commit(map[bool]edit{false: bug, true: bug.reverted()}[want == ledger.Fixed])
+				_, out := p.run(fmt.Sprintf("make -s && rift soak store.yaml --name night%d --time 3m --jobs 1 --seed %[1]d", night+1))
+				s := p.soak(fmt.Sprint("store/night", night+1))
+				if t.Logf("night %d: %.0f CPU seconds in %s", night+1, p.cpu.Seconds(), s.Worked); night == 0 {
+					id = lists.First(s.Failures, func(g ledger.Group) bool { return g.ID != "" }).ID
+				}
+				earlier := lists.First(s.Earlier, func(e ledger.EarlierFinding) bool { return e.Key == id })
+				if id == "" || night > 0 && earlier.Trend != want || want == ledger.Returned && !slices.ContainsFunc(s.Failures, func(g ledger.Group) bool { return g.ID == id }) {
+					t.Fatalf("%q is not %s:\n%s", id, want, out)
+				}
+			}
+		})
+	}
 }
 
 func TestABuildIsItsContent(t *testing.T) {
