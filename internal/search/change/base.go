@@ -57,6 +57,7 @@ var origins = map[tally.Answer]finding.Origin{
 type comparison struct {
 	*tries
 	Builds
+	chooser
 	pool     *trial.Pool
 	original history.Test
 	save     func(finding.Baseline)
@@ -69,7 +70,7 @@ type comparison struct {
 // If the base has the failure too, milder lists tests that may show a new bug behind the old one.
 // The error is that of the context.
 func (b Builds) Compare(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Failure, save func(finding.Baseline)) (result finding.Baseline, milder []history.Test, err error) {
-	c := comparison{Builds: b, pool: p, original: run.Test, save: save}
+	c := comparison{Builds: b, chooser: newChooser(run), pool: p, original: run.Test, save: save}
 	c.original.Brief.Known = nil
 	pattern, err := replay.Pattern(run)
 	if err == nil {
@@ -110,7 +111,8 @@ func (c *comparison) compare(ctx context.Context, run *history.Run) (result find
 	if err != nil || !result.Blames() || c.held() == nil {
 		return result, false, err
 	}
-	c.anywhere, c.save = true, func(finding.Baseline) {} // the change may only have moved an old race into another function
+	// The change may only have moved an old race into another function.
+	c.anywhere, c.chooser, c.save = true, newChooser(run), func(finding.Baseline) {}
 	elsewhere, err := c.measure(ctx, finding.Baseline{})
 	if elsewhere.Excuses() {
 		result.Origin, result.Obstacle = finding.OriginUnknown, "The base build has a race with the same symptom, but in another function."
@@ -146,23 +148,10 @@ func usesOtherFiles(run, other *history.Run) bool {
 	})
 }
 
-// Timing implements [fix.Subject]. If the run's faults were generated, every other try generates
-// them anew, since the recorded ones may hit the wrong nodes.
-func (c *comparison) Timing(n int, onBase bool) (history.Test, error) {
-	test, err := c.tries.Timing(n, onBase)
-	if generated := c.original; generated.Plan == "" && len(generated.Nemesis) > 0 && n%2 == 0 {
-		generated.Seed, generated.Branch = test.Seed, nil
-		test = generated
-	}
-	if onBase {
-		test = c.ForBase(test)
-	}
-	return test, err
-}
-
 // measure continues with tries on both builds until they decide, or are unlikely to.
 func (c *comparison) measure(ctx context.Context, b finding.Baseline) (finding.Baseline, error) {
 	e := fix.Experiment{Subject: c, Pool: c.pool, Build: c.Base, Control: &c.Own, Earlier: fix.Counts{Build: b.Base, Control: b.Own}}
+	const clearly = 4
 	final, before, began := b.Origin != "", b, c.pool.Spent()
 	err := e.Run(ctx, finalTries, func(n fix.Counts) bool {
 		b = finding.Baseline{Origin: origins[tally.OfBase(n.Build, n.Control)], Own: n.Control, Base: n.Build, Cost: before.Cost + history.Duration(c.pool.Spent())}
@@ -174,7 +163,11 @@ func (c *comparison) measure(ctx context.Context, b finding.Baseline) (finding.B
 			b.Obstacle = n.WhySkipped("the base build")
 		}
 		if c.save(b); final {
-			return time.Duration(b.Cost) >= finalCost || ran >= 2*triesPerFailure+3*counted
+			limit := finalCost
+			if b.Own.Failed >= clearly*(1+b.Base.Failed) { // the answer is near
+				limit *= 2
+			}
+			return time.Duration(b.Cost) >= limit || ran >= 2*triesPerFailure+3*counted
 		}
 		return c.pool.Spent()-began >= firstCost || ran >= triesPerFailure*(1+b.Own.Failed)
 	})

@@ -32,7 +32,7 @@ import (
 
 // Generation is recorded in soaks, so that no earlier release resumes one that it does not
 // understand.
-const Generation = 19
+const Generation = 20
 
 // Soak is a directory of runs, and what is needed to add more.
 type Soak struct {
