@@ -57,7 +57,7 @@ var origins = map[tally.Answer]finding.Origin{
 type comparison struct {
 	*tries
 	Builds
-	chooser
+	forms    forms
 	pool     *trial.Pool
 	original history.Test
 	save     func(finding.Baseline)
@@ -70,7 +70,7 @@ type comparison struct {
 // If the base has the failure too, milder lists tests that may show a new bug behind the old one.
 // The error is that of the context.
 func (b Builds) Compare(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Failure, save func(finding.Baseline)) (result finding.Baseline, milder []history.Test, err error) {
-	c := comparison{Builds: b, chooser: newChooser(run), pool: p, original: run.Test, save: save}
+	c := comparison{Builds: b, forms: formsOf(run), pool: p, original: run.Test, save: save}
 	c.original.Brief.Known = nil
 	pattern, err := replay.Pattern(run)
 	if err == nil {
@@ -112,7 +112,7 @@ func (c *comparison) compare(ctx context.Context, run *history.Run) (result find
 		return result, false, err
 	}
 	// The change may only have moved an old race into another function.
-	c.anywhere, c.chooser, c.save = true, newChooser(run), func(finding.Baseline) {}
+	c.anywhere, c.forms, c.save = true, formsOf(run), func(finding.Baseline) {}
 	elsewhere, err := c.measure(ctx, finding.Baseline{})
 	if elsewhere.Excuses() {
 		result.Origin, result.Obstacle = finding.OriginUnknown, "The base build has a race with the same symptom, but in another function."

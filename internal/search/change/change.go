@@ -61,14 +61,10 @@ func (t *tries) Timing(n int, other bool) (history.Test, error) {
 	if held := t.held(); held != nil {
 		test.Holds = held
 	}
-	if test.Nodes > 1 || t.holdsAnywhere(test) {
+	if test.Nodes > 1 || t.held() == nil && !slices.Contains(test.Holds, history.NoHolds) {
 		test.Seed = runspec.BootSeed(test.Seed + int64(n))
 	}
 	return test, err
-}
-
-func (t *tries) holdsAnywhere(test history.Test) bool {
-	return t.held() == nil && !slices.Contains(test.Holds, history.NoHolds)
 }
 
 // Missed implements [fix.Subject].
