@@ -122,6 +122,9 @@ func (e Evidence) Check(_ context.Context, h history.History) verdict.Result {
 	if len(problems) > 0 {
 		all := lists.Map(problems, func(p problem) string { return p.what })
 		r.Summary, r.Advice = fmt.Sprintf("The run is inconclusive: %s.", strings.Join(all, "; ")), problems[0].advice
+		if r.Advice == fixTrigger && ok < minimum { // an idle store reaches few triggers
+			r.Advice = moreLoad
+		}
 		return r
 	}
 	r.Verdict = verdict.Valid
@@ -149,7 +152,7 @@ const (
 	moreLoad   = "Raise --time or --rate so that more operations succeed."
 	repeatRun  = "Run the test again and let it finish."
 	tryFault   = "Run `rift doctor`, which tests each fault on its own."
-	fixTrigger = "Compare the trigger with the crash points in the report and with the nodes' logs, or let it wait longer."
+	fixTrigger = "If the trigger is from --plan, compare it with the crash points in the report and with the nodes' logs, or let it wait longer."
 )
 
 // shortfall returns the reason why a fault kind did not test the system, or the zero problem if it

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -83,12 +84,34 @@ func defaultAdvice(r *history.Run, name string) string {
 	return "Raise --time or --rate so that more operations succeed."
 }
 
-// weakerModel returns a note if a weaker consistency model would accept a history that the
-// workload's checkers reject. Otherwise it returns "".
-func weakerModel(ctx context.Context, h history.History, w workloads.Workload, given map[string]string) string {
-	for _, weaker := range modelarg.Weaker(w, given) {
-		results := checker.Run(ctx, h, modelarg.Apply(w, weaker).Checkers())
-		if checker.NewReport(results, nil).Verdict == checker.Invalid || ctx.Err() != nil {
+// The flags of a single run that a soak has under another name, and those that it lacks.
+var timeFlag, runOnlyFlags = regexp.MustCompile(`--time\b`), regexp.MustCompile(`--(plan|holds)\b`)
+
+// ForSoak returns a report whose advice names the flags of a soak. It leaves out advice that a soak
+// cannot follow, which for a gate is all of it.
+func ForSoak(report checker.Report, gate bool) checker.Report {
+	report.Results = slices.Clone(report.Results)
+	for i, r := range report.Results {
+		advice := timeFlag.ReplaceAllString(r.Advice, "--run-time")
+		if gate || runOnlyFlags.MatchString(advice) {
+			advice = ""
+		}
+		if report.Results[i].Advice = advice; r.Advice != "" {
+			report.Reason = strings.Replace(report.Reason, " "+r.Advice, strings.TrimRight(" "+advice, " "), 1)
+		}
+	}
+	return report
+}
+
+// weakerModel returns a note if a run would have no violation under a weaker consistency model.
+// Otherwise it returns "".
+func weakerModel(ctx context.Context, r *history.Run, w workloads.Workload) string {
+	stated := modelarg.Apply(AtLevel(w, r.Test.Promises), r.Test.Model)
+	for _, weaker := range modelarg.Weaker(stated, r.Test.Model) {
+		lenient := *r
+		lenient.Test.Model = maps.Clone(weaker)
+		maps.Copy(lenient.Test.Model, r.Test.Model)
+		if report, _ := checkStore(ctx, &lenient, w, nil); report.Verdict == checker.Invalid || ctx.Err() != nil {
 			continue
 		}
 		var fields, flags []string

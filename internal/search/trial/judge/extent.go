@@ -65,6 +65,6 @@ func addSweepExtent(r *history.Run, report *checker.Report) {
 		}
 	}
 	if len(all) > 0 && report.Verdict != checker.Invalid {
-		report.Reason += fmt.Sprintf(" The message sweep tried %d of %d combinations of request and fault.", tried, len(all))
+		report.Reason += fmt.Sprintf(" It tried %d of %d combinations of request and fault.", tried, len(all))
 	}
 }

@@ -52,7 +52,7 @@ func TestAVerdictSaysHowMuchOfASweepWasTried(t *testing.T) {
 	requests := []history.RequestCount{{Name: "GET /a", Tried: map[string]int{"request pause": 3, "response close-connections": 1}}, {Name: "GET /b"}}
 	for choice, want := range map[string]string{"message-sweep": "2 of 16", "message-sweep:no-kills": "2 of 12", "kill": ""} {
 		reason := Run(t.Context(), &history.Run{Test: history.Test{Nemesis: []string{choice}}, Requests: requests}, w).Reason
-		if !strings.Contains(reason, want) || strings.Contains(reason, "sweep") != (want != "") {
+		if !strings.Contains(reason, want) || strings.Contains(reason, "combinations") != (want != "") {
 			t.Errorf("%s: got %q, want %q", choice, reason, want)
 		}
 	}

@@ -26,6 +26,18 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 	if r.Test.Exec != nil {
 		return addLimits(r, checker.NewReport(append([]checker.Result{execResult(r)}, checkPlan(r)...), append(notes, r.Problems...)))
 	}
+	report, rejected := checkStore(ctx, r, w, notes)
+	if rejected && r.Test.SystemFile != "" {
+		if note := weakerModel(ctx, r, w); note != "" {
+			report.Notes = slices.Insert(report.Notes, min(len(notes), len(report.Notes)), note)
+		}
+	}
+	return report
+}
+
+// checkStore is like [Run] for a store, but does not try weaker models. It also reports whether the
+// workload's own checkers have rejected the history.
+func checkStore(ctx context.Context, r *history.Run, w workloads.Workload, notes []string) (_ checker.Report, rejected bool) {
 	w = modelarg.Apply(AtLevel(w, r.Test.Promises), r.Test.Model)
 	h, checkers := modelarg.Normalize(r.History, r.Test.Model), w.Checkers()
 	own := len(checkers)
@@ -61,11 +73,7 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 	if err := addExchanges(r.Dir, results); err != nil {
 		notes = append(notes, fmt.Sprintf("Cannot show requests and responses: %v.", err))
 	}
-	if r.Test.SystemFile != "" && checker.NewReport(results[:own], nil).Verdict == checker.Invalid {
-		if note := weakerModel(ctx, h, w, r.Test.Model); note != "" {
-			notes = append(notes, note)
-		}
-	}
+	rejected = checker.NewReport(results[:own], nil).Verdict == checker.Invalid
 	if note := unnamedServers(r); note != "" && len(anomaliesOf(results[:own])) > 0 {
 		notes = append(notes, note)
 	}
@@ -90,7 +98,7 @@ func Run(ctx context.Context, r *history.Run, w workloads.Workload, notes ...str
 	report := checker.NewReport(append(results, checkPlan(r)...), append(notes, r.Problems...))
 	explainUnknown(r, &report)
 	addSweepExtent(r, &report)
-	return addServiceLimits(r, report)
+	return addServiceLimits(r, report), rejected
 }
 
 // checkersOf returns the checkers that apply to a run besides those of its workload. Some need data
