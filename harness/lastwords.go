@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,14 +28,7 @@ func (c *Cluster) lastWords(ctx context.Context, err error) string {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastWordsTime)
 	defer cancel()
 	for _, n := range c.nodes {
-		if _, up := c.hosts.Host(n.Name); up {
-			continue
-		}
-		// Kill waits until the log is complete. A node that never started has none.
-		if err := c.hosts.Kill(ctx, n.Name); err != nil {
-			continue
-		}
-		if quoted := quoteLog(host.LogPath(c.dir, n.Name)); quoted != "" {
+		if quoted := c.quoteExited(ctx, n.Name); quoted != "" {
 			return fmt.Sprintf("; %s exited, and %s", n.Name, quoted)
 		}
 	}
@@ -44,6 +38,23 @@ func (c *Cluster) lastWords(ctx context.Context, err error) string {
 		}
 	}
 	return ""
+}
+
+// Exited returns a sentence that quotes the log of a node that is down, or "" if the node runs.
+func (c *Cluster) Exited(ctx context.Context, node string) string {
+	if _, up := c.hosts.Host(node); up {
+		return ""
+	}
+	return fmt.Sprintf("%s exited, and %s", node, cmp.Or(c.quoteExited(ctx, node), "logged nothing"))
+}
+
+// quoteExited is like quoteLog for a node that is down. It returns "" for one that runs.
+func (c *Cluster) quoteExited(ctx context.Context, node string) string {
+	// Kill waits until the log is complete. A node that never started has none.
+	if _, up := c.hosts.Host(node); up || c.hosts.Kill(ctx, node) != nil {
+		return ""
+	}
+	return quoteLog(host.LogPath(c.dir, node))
 }
 
 // nodeAtFault returns the running node that most likely caused a setup error, or "". That is the

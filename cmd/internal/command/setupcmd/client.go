@@ -1,6 +1,7 @@
 package setupcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +31,7 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/base/scratch"
 	"rift/internal/history/exchange"
+	"rift/internal/prose"
 	"rift/internal/search/trial/runner"
 	"rift/internal/search/trial/runspec"
 	"rift/internal/systemfile"
@@ -210,6 +213,10 @@ func (a app) useCluster(ctx context.Context, spec harness.Spec, o clientFlags) e
 		if own, ok := spec.System.(*custom.System); ok {
 			s.Image = own.UnpackedClient()
 		}
+		running := lists.Filter(c.All(), func(n harness.Node) bool { _, up := c.Host(n.Name); return up })
+		s.Exited = func() string {
+			return cmp.Or(lists.Map(running, func(n harness.Node) string { return c.Exited(ctx, n.Name) })...)
+		}
 		for _, n := range c.All() {
 			if n.Role == f.Clients || len(f.Roles) == 1 {
 				s.Nodes = append(s.Nodes, clientcheck.Node{Node: n, System: spec.System})
@@ -248,7 +255,7 @@ func (a app) useClient(ctx context.Context, s *clientcheck.Session, o clientFlag
 func (a app) checkClient(ctx context.Context, s *clientcheck.Session, o runspec.Options) error {
 	subject := clientcheck.Subject{
 		Functions: s.Nodes[0].System.Functions(), Timeout: o.OpTimeout, Secrets: exchange.RedactorFor(s.Nodes[0].System, s.Test),
-		Own: s.File.OperationSpecs(), TryChecks: func(each func(string, error)) { s.TryChecks(ctx, each) },
+		Own: s.File.OperationSpecs(), TryChecks: func(each func(string, error)) { s.TryChecks(ctx, each) }, Exited: s.Exited,
 	}
 	subject.Binder, _ = s.Nodes[0].System.(clientcheck.Binder)
 	defer func() {
@@ -287,7 +294,16 @@ func (a app) checkClient(ctx context.Context, s *clientcheck.Session, o runspec.
 			s.ShowErrors(a.Err)
 		}
 	})
-	if err != nil {
+	if e, exited := errors.AsType[*clientcheck.ExitError](err); exited {
+		fmt.Fprintln(a.Out, "✗", e.During.What)
+		printCalls(a.Out, e.During.Calls)
+		for line := range strings.SplitSeq(e.Exit, "\n") {
+			fmt.Fprintln(a.Out, "   ", prose.Visible(strings.ReplaceAll(line, "\t", "  ")))
+		}
+		fmt.Fprintln(a.Out, "The store crashed without any fault, so the other checks were skipped.")
+		a.Exit = command.ExitInvalid
+		return nil
+	} else if err != nil {
 		return err
 	}
 	for _, warning := range subject.Warnings() {
@@ -305,7 +321,7 @@ func (a app) checkClient(ctx context.Context, s *clientcheck.Session, o runspec.
 	}
 	if unsure {
 		fmt.Fprintf(a.Out, "info means that the outcome is unknown. If such an error guarantees that nothing happened, "+
-			"as when a follower rejects a write, list it under `fail:` in %s\n", s.File.Path)
+			"as when a follower rejects a write, list it under `fail:` in %s\n", filepath.Base(s.File.Path))
 	}
 	printFitting(a.Out, subject.Functions, fit)
 	return nil

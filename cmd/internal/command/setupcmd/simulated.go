@@ -18,6 +18,7 @@ import (
 	"rift/harness/sim"
 	"rift/harness/sim/native"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/shell"
 	"rift/internal/search/trial/runner"
 	"rift/internal/search/trial/runspec"
 )
@@ -62,7 +63,7 @@ func (a app) checkInSimulation(ctx context.Context, o clientFlags) (err error) {
 	if err := errors.Join(err, json.Unmarshal(text, &result)); err != nil {
 		return fmt.Errorf("read the result of the simulated check: %w", err)
 	}
-	fmt.Fprint(a.Out, result.Out)
+	fmt.Fprint(a.Out, shell.Advice(result.Out))
 	fmt.Fprint(a.Err, result.Err)
 	a.Exit = result.Exit
 	return nil
@@ -91,6 +92,7 @@ func checkAsGuest(ctx context.Context, g runspec.Guest) error {
 	if err != nil {
 		return err
 	}
+	shell.Forget() // the host knows what the user has typed
 	var out, errs strings.Builder
 	a := app{&command.App{Out: &out, Err: &errs}}
 	scratch := harness.Spec{Test: s.Test, System: s.System, Hosts: native.Hosts(), Tag: "sim", Dir: native.RunDir, Log: slog.New(slog.DiscardHandler)}

@@ -37,7 +37,17 @@ type Subject struct {
 	// TryChecks tries the system file's own checks, and calls each with the error of each. It may
 	// be nil.
 	TryChecks func(each func(name string, err error))
+	Exited    func() string // see [Session]
 }
+
+// An ExitError reports that a node exited during a check, which ends all checks.
+type ExitError struct {
+	During Result
+	Exit   string // with the end of its log
+}
+
+// Error implements error.
+func (e *ExitError) Error() string { return e.Exit }
 
 // A Result is the outcome of one check.
 type Result struct {
@@ -67,8 +77,11 @@ func Run(ctx context.Context, s Subject, each func(Result)) (serves []workloads.
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		each(Result{What: c.what, Wrong: wrong, Harmless: c.harmless, Optional: c.optional, Calls: t.calls})
-		if wrong != nil && !c.harmless {
+		r := Result{What: c.what, Wrong: wrong, Harmless: c.harmless, Optional: c.optional, Calls: t.calls}
+		if err := t.exitDuring(r); err != nil {
+			return nil, err
+		}
+		if each(r); wrong != nil && !c.harmless {
 			serves = slices.DeleteFunc(serves, c.concerns)
 		}
 	}
@@ -77,11 +90,32 @@ func Run(ctx context.Context, s Subject, each func(Result)) (serves []workloads.
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
+		if r.Wrong != nil {
+			if err := t.exitDuring(r); err != nil {
+				return nil, err
+			}
+		}
 		if each(r); r.Wrong != nil {
 			serves = slices.DeleteFunc(serves, func(w workloads.Workload) bool { return w.Name == history.OwnWorkload })
 		}
 	}
 	return serves, nil
+}
+
+// exitDuring returns an [ExitError] if a node has exited. A client may notice that before the
+// node's host does, so after an operation with an unknown outcome it waits for a moment.
+func (t *trial) exitDuring(r Result) error {
+	const patience, pause = time.Second, 20 * time.Millisecond
+	for waited := time.Duration(0); t.Exited != nil; waited += pause {
+		if exit := t.Exited(); exit != "" {
+			return &ExitError{r, t.Secrets.Text(exit)}
+		}
+		if !Indeterminate(r.Wrong) || waited >= patience {
+			break
+		}
+		time.Sleep(pause)
+	}
+	return nil
 }
 
 // Warnings returns what the clients have noticed during [Run] that no check of a healthy store can

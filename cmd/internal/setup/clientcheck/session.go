@@ -28,6 +28,9 @@ type Session struct {
 	Dir   string        // parent of the directory with the clients' standard error
 	Test  history.Test
 	Nodes []Node
+	// Exited describes the exit of a node, or returns "" while all run. It is nil if others have
+	// started the nodes.
+	Exited func() string
 
 	ends  []func() error
 	shown map[string]int // bytes of each log that were already printed

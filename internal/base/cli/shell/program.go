@@ -25,6 +25,9 @@ func Started(program string) {
 	_ = os.Setenv(typedVariable, typed) // the name is valid
 }
 
+// Forget undoes [Started], for a process whose own path means nothing to the user.
+func Forget() { _ = os.Unsetenv(typedVariable) }
+
 // Program returns what the user must type to run this program again, such as "rift", "bin/rift" or
 // "sudo ./rift".
 func Program() string {
