@@ -28,6 +28,8 @@ type Comparison struct {
 	// Changes says how the passing siblings differ from the run, the most frequent first.
 	Changes     []Change     `json:"changes,omitempty"`
 	Differences []Difference `json:"differences,omitempty"`
+	// Calls has the first file calls of a failing run, once for each place in its code.
+	Calls []history.Activity `json:"calls,omitempty"`
 	// NoCode means that the functions of the nodes' programs are not known.
 	NoCode bool `json:"no_code,omitempty"`
 	// Options has a sentence for each of the system's options that the failure needs.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/difference"
 )
 
@@ -24,6 +25,12 @@ func (f *family) comparison() *difference.Comparison {
 	c := &difference.Comparison{From: history.Duration(f.at), Failing: f.failing(), Passing: len(f.passed), Differences: difference.Rank(f.samples)}
 	if f.toFail.after > 0 {
 		c.Until = history.Duration(f.at + f.toFail.after)
+	}
+	const maxCalls = 100
+	for _, a := range lists.First(f.samples, func(s difference.Sample) bool { return s.Failed }).Activities {
+		if a.Kind == history.CalledFile && a.Outcome == "" && len(a.Frames) > 0 && len(c.Calls) < maxCalls {
+			c.Calls = append(c.Calls, a)
+		}
 	}
 	c.NoCode = !slices.ContainsFunc(f.samples, func(s difference.Sample) bool {
 		return slices.ContainsFunc(s.Activities, func(a history.Activity) bool { return a.Kind == history.RanCode })
