@@ -58,6 +58,10 @@ type Failure struct {
 	GoneWithout []string `json:"gone_without,omitempty"`
 	// Source is a sentence with the line of code that sets failing runs apart, if that is known.
 	Source string `json:"source,omitempty"`
+	// Exit says where a node crashed, and what it logged last, if one exited before the violation.
+	Exit string `json:"exit,omitempty"`
+	// Telltale is a kind of error in its run's logs that only failing runs have. A soak sets it.
+	Telltale string `json:"-"`
 	// Inherited means that its Cause and Source were found on an earlier build; see [Inherit].
 	Inherited bool `json:"inherited,omitempty"`
 	// FormerIDs has those that it had on earlier builds, before a file or function was renamed.
@@ -173,7 +177,7 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 		if shrunk := recorded(run.Dir, s.Symptom); shrunk.Checker != "" {
 			shrunk.Violates = withShrunk(f.Violates, Violations(shrunk))
 			f = shrunk
-			f.Source = cmp.Or(sourceOf(filepath.Join(run.Dir, f.Shrunk)), f.Source)
+			f.Source = cmp.Or(sourceOf(filepath.Join(run.Dir, f.Shrunk), f.Cause), f.Source)
 			if f.Also = s.also; f.Like(s.Symptom) {
 				f.Symptom = s.Symptom
 			}
@@ -191,6 +195,7 @@ func describe(run *history.Run, s sighting, points history.CrashPoints) Failure 
 	f := Failure{
 		Symptom: s.Symptom, Also: s.also, Faults: faultsOf(run, points, seenAt(run, s.anomaly)), Held: heldIn(run.Test),
 		Nodes: run.Test.Nodes, Story: append(LeadUp(run, s.anomaly, Traces(run, s.anomaly, logline.Read(run))), s.anomaly.Summary),
+		Exit: exitOf(run, s.anomaly), Source: raceOf(run, s.anomaly),
 	}
 	if f.is(verdict.Replicas) && slices.Equal(run.Test.Guarantees, []history.Guarantee{history.OtherResults}) {
 		f.Feature = run.Test.Feature

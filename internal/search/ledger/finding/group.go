@@ -38,19 +38,20 @@ type Finding struct {
 //
 // Failures whose cause is known are grouped by that alone. Each of the others joins a finding only
 // if it has the symptom of one of those, and the faults that it needs. Those that are left are
-// grouped by their harm, and by the mildest class of faults that has done such harm. Failures that
-// a base build has too are never grouped with others.
+// grouped by their harm, and by the mildest class of faults that has done such harm. In both cases,
+// a Telltale keeps them apart from those that lack it. Failures that a base build has too are never
+// grouped with others.
 func Group(failures []Failure) []Finding {
 	var examples []Failure
 	seen := make(map[string]bool)
 	for _, f := range failures {
-		if text := fmt.Sprint(f.id(), f.Symptom, f.Function, f.Follows, f.Faults, f.Baseline.Origin); f.Minimal && !seen[text] {
+		if text := fmt.Sprint(f.id(), f.Symptom, f.Function, f.Follows, f.Faults, f.Baseline.Origin, f.Telltale); f.Minimal && !seen[text] {
 			examples, seen[text] = append(examples, f), true
 		}
 	}
 	type key struct {
 		id          string
-		harm        string
+		harm, line  string
 		class       faultclass.Class
 		old, blamed bool
 	}
@@ -76,6 +77,9 @@ func Group(failures []Failure) []Finding {
 			k.harm, k.class = cycle.ReplaceAllString(f.Anomaly, "$1"), mildest(f, causes[harm])
 		default:
 			k.harm, k.class = harm, mildest(f, causes[harm])
+		}
+		if k.id == "" && f.Detail == "" { // a crash has its own line
+			k.line = f.Telltale
 		}
 		if _, known := places[k]; !known {
 			places[k], all = len(all), append(all, Finding{ID: k.id})
@@ -145,7 +149,8 @@ func explanation(f Failure, examples []Failure) (id string) {
 		if len(f.GoneWithout) > 0 && !slices.Contains(f.GoneWithout, e.id()) || len(f.GoneWithout) == 0 && e.Follows != f.Follows {
 			continue
 		}
-		if e.Symptom != f.Symptom || !e.mayExplain(f) {
+		logsMore := len(f.GoneWithout) == 0 && f.Detail == "" && f.Telltale != "" && f.Telltale != e.Telltale
+		if e.Symptom != f.Symptom || logsMore || !e.mayExplain(f) {
 			continue
 		}
 		if n := len(e.needs()); n > most {

@@ -73,7 +73,7 @@ func (s sighting) explains(other sighting) bool {
 
 // alarming matches the log lines that may say why a store misbehaves, the most telling first.
 var alarming = []*regexp.Regexp{
-	regexp.MustCompile(`(?i)panic|fatal|corrupt|checksum|assert`), regexp.MustCompile(`(?i)error|exception|fail|cannot|refus`), regexp.MustCompile(`\S`),
+	regexp.MustCompile(`(?i)panic|fatal|corrupt|checksum|assert`), regexp.MustCompile(`(?i)error|exception|fail|cannot|refus|invalid|unable`), regexp.MustCompile(`\S`),
 }
 
 // decisiveLine returns the line of the nodes' logs that best explains an anomaly, or "".

@@ -92,13 +92,35 @@ func LeadUp(run *history.Run, a checker.Anomaly, traces []Trace) (sentences []st
 	for _, e := range events {
 		sentences = append(sentences, e.text)
 	}
-	if stack := frames(a.Steps); len(stack) > 0 {
-		calls := lists.Map(stack[:min(len(stack), maxFrames)], frame.String)
-		sentences = append(sentences, fmt.Sprintf("%s failed in %s.", cmp.Or(a.Node, "A node"), strings.Join(calls, ", called from ")))
-	} else if crash := crashSentence(run, a); crash != "" {
+	if crash := crashOf(run, a); crash != "" {
 		sentences = append(sentences, crash)
 	}
 	return sentences
+}
+
+// crashOf says where the node of an anomaly crashed, and what it logged last unless the anomaly
+// quotes that. It returns "" if neither is known.
+func crashOf(run *history.Run, a checker.Anomaly) string {
+	if stack := frames(a.Steps); len(stack) > 0 {
+		calls := lists.Map(stack[:min(len(stack), maxFrames)], frame.String)
+		return fmt.Sprintf("%s failed in %s.", cmp.Or(a.Node, "A node"), strings.Join(calls, ", called from "))
+	}
+	text := crashSentence(run, a)
+	if e, exited := Exit(run, a); exited && len(a.Ops) == 0 && !strings.Contains(a.Summary, e.LastLine(run.Logs)) {
+		text = strings.TrimSpace(text + lastLine(run, e))
+	}
+	return text
+}
+
+// exitOf returns the Exit of the failure with an anomaly.
+func exitOf(run *history.Run, a checker.Anomaly) string {
+	if run.Test.Exec != nil {
+		return ""
+	}
+	if p := periodOf(run, a); p.ack != nil {
+		return lists.Join(firstExit(run, p.ack.Completed, p.last.Invoked), "", func(e event) string { return e.text })
+	}
+	return crashOf(run, a)
 }
 
 // operations returns the operations that were invoked at some indexes of a history, in order.
@@ -187,17 +209,22 @@ func failed(e history.NodeExit) bool {
 
 // firstExit describes the first time in a period that a node exited by itself, if there is one.
 func firstExit(run *history.Run, from, to time.Duration) []event {
-	const limit = 200
 	at := slices.IndexFunc(run.Exits, func(e history.NodeExit) bool { return failed(e) && from <= e.Time && e.Time <= to })
 	if at < 0 {
 		return nil
 	}
 	e := run.Exits[at]
-	text := fmt.Sprintf("At %s, %s exited by itself with %s.", prose.Moment(e.Time), e.Node, e.Status())
-	if line := e.LastLine(run.Logs); line != "" && !isIndented(line) { // that is the end of a stack trace
-		text += " Its last log line: " + prose.Clip(line, limit)
+	return []event{{e.Time, fmt.Sprintf("At %s, %s exited by itself with %s.%s", prose.Moment(e.Time), e.Node, e.Status(), lastLine(run, e))}}
+}
+
+// lastLine returns a space and a sentence with what a node logged last before it exited, or "".
+func lastLine(run *history.Run, e history.NodeExit) string {
+	const limit = 200
+	line := e.LastLine(run.Logs)
+	if line == "" || isIndented(line) { // that is the end of a stack trace
+		return ""
 	}
-	return []event{{e.Time, text}}
+	return fmt.Sprintf(" The last line in %s's log: %s", e.Node, prose.Clip(line, limit))
 }
 
 // downfall returns the period in which a node that crashed or did not restart went wrong: from

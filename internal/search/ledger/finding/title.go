@@ -33,7 +33,7 @@ func (f Failure) title() string {
 		title += " from a race in " + prose.List(held)
 	case len(f.Held) > 0:
 		title += " from a race"
-	default:
+	case f.Anomaly != unprovokedExit: // which says so
 		title += " without any fault"
 	}
 	if place := f.Cause.place(); place != "" {
