@@ -28,7 +28,7 @@ type Command struct {
 	Untested []string `json:"untested,omitempty"`
 }
 
-// triedOfCommand is like tried, for the soak of a command.
+// triedOfCommand is like [Tried], for the soak of a command.
 func (s *Soak) triedOfCommand() (text string) {
 	c, ended := s.Command, s.Counts.Valid+s.Counts.Invalid-s.Build.Inherited
 	switch {
@@ -44,9 +44,6 @@ func (s *Soak) triedOfCommand() (text string) {
 	}
 	if len(s.Leaks) > 0 {
 		text += fmt.Sprintf(" Goroutines leak at %s, which is no violation.", plural.Count(len(s.Leaks), "place"))
-	}
-	if len(c.Untested) > 0 {
-		text += " Some of it could not be tested; the summary says what."
 	}
 	return text
 }

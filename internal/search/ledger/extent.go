@@ -43,8 +43,8 @@ func sentence(text string) string {
 	return strings.TrimSuffix(prose.Clip(text, limit), ".") + "."
 }
 
-// tried says in a sentence how much the runs have tried, of what there is to try.
-func (s *Soak) tried() string {
+// Tried says in a sentence how much a soak's runs have tried, of what there is to try.
+func Tried(s *Soak) string {
 	if s.Command != nil {
 		return s.triedOfCommand()
 	}
@@ -64,21 +64,14 @@ func (s *Soak) tried() string {
 		of(states.Tried(), states.Total(), plural.Count(states.Total(), "known crash state"))
 	}
 	of(countTrue(s.Requests), len(s.Requests), plural.Count(len(s.Requests), "combination")+" of request and fault")
-	had, cluster := plural.Count(operations, "successful operation"), s.Replication
-	switch {
-	case cluster.Failovers > 0:
-		had += " and " + plural.Count(cluster.Failovers, "failover")
-	case cluster.FailedOver():
-		had += " and " + plural.Count(cluster.Evictions, "eviction")
+	had := plural.Count(operations, "successful operation")
+	if n := s.Replication.Failovers; n > 0 {
+		had += " and " + plural.Count(n, "failover")
 	}
-	tried := fmt.Sprintf("Tried %s, with %s.", prose.List(parts), had)
 	if len(parts) == 0 {
-		tried = fmt.Sprintf("The runs had %s.", had)
+		return fmt.Sprintf("The runs had %s.", had)
 	}
-	if cluster.LacksFailover() && slices.Contains(s.Required, Failover) {
-		tried += " " + cluster.WhyNoFailover()
-	}
-	return tried
+	return fmt.Sprintf("Tried %s, with %s.", prose.List(parts), had)
 }
 
 func countTrue(all map[string]bool) (n int) {

@@ -45,7 +45,7 @@ func TestASoakIsValidOnlyIfItHasTestedEnough(t *testing.T) {
 		s.AddFault("power", true)
 		s.AddFault("partition", true)
 		c.change(s)
-		if s.Sum(); s.Verdict != c.want || !strings.Contains(s.Reason, c.says) {
+		if s.Sum(); s.Verdict != c.want || !strings.Contains(s.Reason+Tried(s), c.says) {
 			t.Errorf("%s: %s: %s", c.name, s.Verdict, s.Reason)
 		}
 		s.Runs[1].Outcome, s.Runs[1].Alike, s.Listed = OutcomeInvalid, "a", []string{"a"}
@@ -73,12 +73,12 @@ func TestASoakNeedsHalfOfItsRunsValid(t *testing.T) {
 	}
 }
 
-func TestAValidSoakNamesAKindThatNeverTookEffect(t *testing.T) {
+func TestAKindIsIneffectiveOnlyIfItWasPlanned(t *testing.T) {
 	s := Soak{
 		Runs:   []Run{{Number: 1, Outcome: OutcomeValid, Faults: []string{"kill", "pause"}}},
 		Faults: map[string]bool{"kill": true, "pause": false, "clock": false},
 	}
-	if s.Sum(); !strings.HasSuffix(s.Reason, "operations. Planned, but never took effect: pause.") {
-		t.Error(s.Reason)
+	if got := Ineffective(&s); !slices.Equal(got, []string{"pause"}) {
+		t.Error(got)
 	}
 }

@@ -44,7 +44,7 @@ func Shortfall(s *Soak) string {
 		{!s.IsGate() || s.State == Done || s.State == Failed || c.Unmade > 0, "The gate did not run to the end."},
 		{s.State != Failed, fmt.Sprintf("The %s gave up, since its last tests could not run: %s", s.kind(), sentence(gap.Reason))},
 		{!gap.Ended(), fmt.Sprintf("Run %d may hide a failure: %s", gap.Number, sentence(gap.Reason))},
-		{len(Unconfirmed(s)) == 0, fmt.Sprintf("%s failed in a trial, and nothing explains that.", prose.FirstFew(Unconfirmed(s), maxNamed))},
+		{len(Unconfirmed(s)) == 0, fmt.Sprintf("%s failed while Rift was listing the tests or shrinking a failure, and nothing explains that.", prose.FirstFew(Unconfirmed(s), maxNamed))},
 		{unsettled == "", unsettled},
 		{undecided == "", undecided},
 		{unguarded == "", unguarded},
@@ -138,20 +138,20 @@ func (s *Soak) verdict(findings int) (checker.Verdict, string) {
 		return gate, Shortfall(s)
 	case len(s.Failures) > 0 && unpromised == len(s.Failures):
 		reason := fmt.Sprintf("No promise was broken in %s. Faults for which the system promises nothing caused %s. ", all, plural.Count(findings, "finding"))
-		return gate, reason + cmp.Or(Shortfall(s), s.tried())
+		return gate, reason + Shortfall(s)
 	case c.Invalid > 0 && Base(s) != "" && gate == checker.Invalid:
 		return gate, "The change has caused a failure: " + sentence(lists.First(s.Failures, Blames).Name())
 	case c.Invalid > 0 && Base(s) != "":
-		return gate, fmt.Sprintf("The change has caused no failure in %s, although old bugs showed in %d. ", all, c.Invalid) + cmp.Or(Shortfall(s), s.tried())
+		return gate, fmt.Sprintf("The change has caused no failure in %s, although old bugs showed in %d. ", all, c.Invalid) + Shortfall(s)
 	case c.Invalid > 0:
 		reason := fmt.Sprintf("%d of %s violated a guarantee (%s).", c.Invalid, all, plural.Count(findings, "finding"))
 		if n := s.Build.Inherited; n > 0 {
 			reason += fmt.Sprintf(" That includes %s of an earlier build.", plural.Count(n, "run"))
 		}
 		if gate != checker.Invalid && unpromised > 0 {
-			reason += " Every broken promise is listed as known. " + cmp.Or(Shortfall(s), s.tried())
+			reason += " Every broken promise is listed as known. " + Shortfall(s)
 		} else if gate != checker.Invalid {
-			reason += " Every violation is listed as known. " + cmp.Or(Shortfall(s), s.tried())
+			reason += " Every violation is listed as known. " + Shortfall(s)
 		} else if s.Merged != nil && s.Build.Mixed != "" {
 			reason += fmt.Sprintf(" The %s has no single build, since %s.", s.kind(), s.Build.Mixed)
 		} else if LacksParts(s) {
@@ -159,9 +159,9 @@ func (s *Soak) verdict(findings int) (checker.Verdict, string) {
 		}
 		return checker.Invalid, reason
 	case gate == checker.Valid:
-		return gate, fmt.Sprintf("No violations found; %d of %s (%d%%) passed. %s", c.Valid, all, 100*c.Valid/finished, s.tried()) + s.untested()
+		return gate, fmt.Sprintf("No violations found; %d of %s (%d%%) passed.", c.Valid, all, 100*c.Valid/finished)
 	case c.Valid > 0:
-		return gate, fmt.Sprintf("No violations found in %s. %s %s", all, Shortfall(s), s.tried())
+		return gate, fmt.Sprintf("No violations found in %s. %s", all, Shortfall(s))
 	case c.Unmade > 0 && finished == 0:
 		return gate, "No test could be run." + s.mainCause()
 	}
