@@ -54,6 +54,7 @@ func (r Run) symptoms() string {
 func (s *Soak) findings(excuses map[Place]string) []Group {
 	groups := []Group{}
 	failures, places := s.AllFailures()
+	s.setTelltales(failures, places)
 	for _, f := range finding.Group(failures) {
 		first := RunOf(s, places[f.Members[0]].Run)
 		g := Group{What: strings.Join(f.Symptoms, CauseSeparator), Reason: first.Reason, Finding: f, example: first.Number}
@@ -69,6 +70,7 @@ func (s *Soak) findings(excuses map[Place]string) []Group {
 		}
 		slices.Sort(g.Runs)
 		g.Runs = slices.Compact(g.Runs)
+		g.Clues = s.cluesOf(g)
 		groups = append(groups, g)
 	}
 	s.setStatuses(groups, failures, lists.Map(places, func(p Place) string { return excuses[p] }))

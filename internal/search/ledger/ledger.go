@@ -169,6 +169,7 @@ func (s *Soak) apply(e Entry) {
 	}
 	if s.Counts.add(r.Outcome, 1); r.Build == s.Build.Digest {
 		s.Shown, s.Leaks = union(s.Shown, r.Showed), union(s.Leaks, r.Leaks)
+		s.addClues(*r)
 	}
 }
 
@@ -182,7 +183,7 @@ func (s *Soak) forgetEvidence() {
 	s.Omitted, s.Counts, s.Worked, s.Shrinking = omitted, Counts{Invalid: s.Counts.Invalid}, 0, 0
 	s.Required, s.Shown, s.Turns, s.Faults, s.Requests, s.Assertions, s.Situations = nil, nil, nil, nil, nil, nil, nil
 	s.Enumeration, s.Points, s.Behaviours, s.Functions, s.Gaps, s.Avoided = crashstate.Enumeration{}, nil, nil, nil, nil, nil
-	s.Leaks, s.Rechecks, s.Changed = nil, nil, nil
+	s.Leaks, s.Rechecks, s.Changed, s.Routine, s.Unsupported = nil, nil, nil, nil, nil
 }
 
 // union adds some names to a sorted set.

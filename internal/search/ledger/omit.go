@@ -91,6 +91,7 @@ func AddPart(all, part *Soak) {
 			all.Rechecks = append(slices.Clip(all.Rechecks), c)
 		}
 	}
+	all.Routine, all.Unsupported = union(slices.Clone(all.Routine), part.Routine), union(slices.Clone(all.Unsupported), part.Unsupported)
 	all.Scope = guarantee.JoinScopes(all.Scope, part.Scope)
 	o, more := &all.Omitted, part.Omitted
 	o.Through, o.Succeeded = max(o.Through, more.Through), o.Succeeded+more.Succeeded

@@ -104,9 +104,14 @@ func NeverEntered(s *Soak) (names []string, known bool) {
 		return nil, false
 	}
 	program, known := lists.Find(s.Functions, func(p history.ProgramCoverage) bool { return p.Sum == s.Changed.Sum })
-	return lists.Filter(slices.Sorted(maps.Keys(s.Changed.Functions)), func(name string) bool {
-		return !slices.ContainsFunc(s.Changed.Functions[name], program.Entered)
-	}), known
+	return s.Changed.where(program, false), known
+}
+
+// where returns the functions that a program has entered, or those that it has not.
+func (c *ChangedCode) where(program history.ProgramCoverage, entered bool) []string {
+	return lists.Filter(slices.Sorted(maps.Keys(c.Functions)), func(name string) bool {
+		return slices.ContainsFunc(c.Functions[name], program.Entered) == entered
+	})
 }
 
 // A missed is the functions of one package that never ran.

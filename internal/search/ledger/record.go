@@ -101,6 +101,10 @@ type Soak struct {
 	Gaps history.Gaps `json:"gaps,omitempty"`
 	// Leaks says where goroutines of a command could never wake, in sorted sentences.
 	Leaks []string `json:"leaks,omitempty"`
+	// Routine has the kinds of log line that valid runs have, sorted.
+	Routine []string `json:"routine,omitempty"`
+	// Unsupported lists the requests of the store that Rift's S3 service does not support.
+	Unsupported []string `json:"unsupported,omitempty"`
 	// Situations counts the runs that reached each rare situation of the reference node.
 	Situations map[string]int `json:"situations,omitempty"`
 	// Workloads lists those that the runs pick from.
@@ -237,6 +241,13 @@ type Run struct {
 	Showed []string `json:"showed,omitempty"`
 	// Leaks has those of the soak that it was the first to show.
 	Leaks []string `json:"leaks,omitempty"`
+	// Logged has the kinds of log line that no valid run before it had. It is nil if its logs were
+	// not read.
+	Logged []finding.Line `json:"logged,omitzero"`
+	// Entered has the changed functions that an invalid run entered.
+	Entered []string `json:"entered,omitempty"`
+	// Unsupported has those of the soak that it was the first to show.
+	Unsupported []string `json:"unsupported,omitempty"`
 	// Incomplete means that it seemed to hang, or that some of its results are missing.
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Thinned means that only the plan and the results were kept.

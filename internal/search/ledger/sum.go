@@ -11,7 +11,6 @@ import (
 	"rift/internal/base/cli/plural"
 	"rift/internal/history/faultclass"
 	"rift/internal/history/replication"
-	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/ledger/guarantee"
 )
@@ -33,6 +32,9 @@ type Group struct {
 	// Guarantee and Faults name the most harmful cell that a finding violates.
 	Guarantee guarantee.Name   `json:"guarantee,omitempty"`
 	Faults    faultclass.Class `json:"faults,omitempty"`
+	// Clues has a sentence on what its nodes logged, and one on where in their code it begins, as
+	// far as those are known.
+	Clues []string `json:"clues,omitempty"`
 	// Entry is its number in the summaries. Findings that have only occurred together share one.
 	Entry int `json:"entry,omitempty"`
 
@@ -74,6 +76,7 @@ func (s *Soak) Sum() {
 	if s.Verdict, s.Reason = s.verdict(s.numberEntries()); s.State == Running && s.Verdict == checker.Valid {
 		s.Verdict, s.Reason = checker.Unknown, fmt.Sprintf("The %s has not finished. So far: %s", s.kind(), s.Reason)
 	}
+	s.Reason = strings.TrimSpace(s.Reason)
 }
 
 // replicationOf returns what a run adds to [Soak.Replication]. Without a verdict, it is no evidence
@@ -101,15 +104,6 @@ func (c *Counts) add(o Outcome, n int) {
 	case OutcomeUnmade:
 		c.Unmade += n
 	}
-}
-
-// untested returns a sentence with the kinds of fault that never took effect, or "". A single run
-// may pass without one of its kinds.
-func (s *Soak) untested() string {
-	if kinds := Ineffective(s); len(kinds) > 0 {
-		return fmt.Sprintf(" Planned, but never took effect: %s.", prose.List(kinds))
-	}
-	return ""
 }
 
 // mainCause returns a sentence with the most common reason for inconclusive runs, or "".

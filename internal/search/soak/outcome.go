@@ -38,6 +38,7 @@ func (s *Soak) finish(ctx context.Context, run ledger.Run, t trial.Trial, made t
 		run.Incomplete, run.Reason = true, "it failed in memory, and no run from boot has confirmed that"
 	}
 	learn, reads, timeUp := s.Subject.Examine(made), Reads(made.Run), errors.Is(ctx.Err(), context.DeadlineExceeded)
+	lines := finding.Lines(made.Run, made.Report)
 	return func() error {
 		s.running--
 		if s.errors++; run.Outcome != ledger.OutcomeUnmade {
@@ -51,6 +52,7 @@ func (s *Soak) finish(ctx context.Context, run ledger.Run, t trial.Trial, made t
 		}
 		learn(&run)
 		s.keepEvidence(&run)
+		ledger.KeepClues(s.Record, &run, made.Run, lines)
 		if t.Repeat.Later && failed == nil && s.hasNewSymptom(run) {
 			t.Repeat.Of, run.Unconfirmed = trial.Unconfirmed{Dir: made.Dir, Restored: made.Restored}, made.Restored
 			s.repeats = append(s.repeats, repeat{run.Number, t})
@@ -96,6 +98,9 @@ func (s *Soak) addSymptoms(run ledger.Run) {
 func (s *Soak) note(ctx context.Context, run *ledger.Run, made trial.Outcome, failed error) trial.Outcome {
 	if failed != nil {
 		made = salvage(context.WithoutCancel(ctx), cmp.Or(made.Dir, s.find(run)))
+	}
+	if !s.Record.IsSearch() {
+		made.Report = judge.ForSoak(made.Report, s.Record.IsGate())
 	}
 	report, loaded := made.Report, made.Run
 	run.Outcome, run.Reason, run.Took = outcome(report, failed), report.Reason, history.Duration(time.Since(run.Started))
