@@ -7,7 +7,6 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/terminal"
-	"rift/internal/history/difference"
 	"rift/internal/search/ledger"
 )
 
@@ -55,12 +54,5 @@ func (s *Soak) printRun(r *ledger.Run) {
 func (s *Soak) printShrunk(r *ledger.Run, g ledger.Group, minimal bool) {
 	if outcome := map[bool]string{true: "shrunk", false: "not shrunk"}[minimal]; minimal || !g.Example.Minimal {
 		s.Pool.Print(func() { fmt.Fprintf(s.Pool.Out, "run %-4d %-11s %s\n", r.Number, outcome, terminal.Escape(g.Name())) })
-	}
-}
-
-// printComparison prints how the shrunk run in a directory differs from runs that pass, if it does.
-func (s *Soak) printComparison(dir string) {
-	if c := difference.Load(dir); c != nil && len(c.Differences) > 0 {
-		s.Pool.Print(func() { c.Write(s.Pool.Out) })
 	}
 }

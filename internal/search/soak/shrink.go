@@ -314,8 +314,5 @@ func (s *Soak) shrunk(run *ledger.Run, place ledger.Place, cost time.Duration) e
 	i := slices.Index(places, place)
 	at := slices.IndexFunc(s.Record.Failures, func(g ledger.Group) bool { return slices.Contains(g.Members, i) })
 	s.printShrunk(run, s.Record.Failures[at], failures[i].Minimal)
-	if shrunk := failures[i].Shrunk; shrunk != "" {
-		s.printComparison(filepath.Join(s.folder(run), shrunk))
-	}
 	return nil
 }
