@@ -3,8 +3,6 @@ package reports
 import (
 	"fmt"
 	"math"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -13,7 +11,6 @@ import (
 
 	"rift/harness/need"
 	"rift/internal/browsertest"
-	"rift/reports/internal/soak"
 )
 
 // TestColoursHaveContrast holds the theme against WCAG 2.2, criterion 1.4.3 (AA): 4.5 to 1 for
@@ -44,26 +41,18 @@ func TestColoursHaveContrast(t *testing.T) {
 // verdict and in the summary of a soak.
 func TestEverybodyCanReadThePages(t *testing.T) {
 	need.Full(t)
-	problems, err := os.ReadFile("testdata/readable.js")
-	if err != nil {
-		t.Fatal(err)
-	}
 	pages := make(map[string]string)
 	for name, s := range small {
 		run, rep := s.run()
 		pages[name] = draw(t, run, rep)
 	}
-	dir := t.TempDir()
-	if err := WriteSoak(dir, night()); err != nil {
-		t.Fatal(err)
-	}
-	pages["soak"] = "file://" + filepath.Join(dir, soak.HTMLFile)
+	pages["soak"] = drawSoak(t, night())
 	b := newBrowser(t)
 	for name, address := range pages {
-		b.Do(t, chromedp.EmulateViewport(1280, 860), chromedp.Navigate(address), chromedp.Evaluate[chromedp.Void](`for (const d of document.querySelectorAll("details")) d.open = true`))
+		b.Do(t, chromedp.EmulateViewport(1280, 860), chromedp.Navigate(address), unfold)
 		for _, scheme := range []string{"dark", "light"} {
 			b.Do(t, browsertest.Medium("screen", scheme), settled)
-			for _, p := range browsertest.Value(t, b, chromedp.Evaluate[[]string]("("+string(problems)+")()")) {
+			for _, p := range problemsOf(t, b, "readable.js") {
 				t.Errorf("%s, %s: %s", name, scheme, p)
 			}
 		}
@@ -73,7 +62,7 @@ func TestEverybodyCanReadThePages(t *testing.T) {
 		document.querySelector(".badge").textContent = "invalid";
 		document.querySelector("#timeline canvas").removeAttribute("aria-label");
 	}`))
-	if found := browsertest.Value(t, b, chromedp.Evaluate[[]string]("("+string(problems)+")()")); len(found) != 3 {
+	if found := problemsOf(t, b, "readable.js"); len(found) != 3 {
 		t.Errorf("of 3 things that were broken on purpose, these are found: %q", found)
 	}
 }

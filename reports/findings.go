@@ -81,7 +81,7 @@ func WriteSoakFindings(w io.Writer, dir string, s *Soak) error {
 	list := findingList{System: s.System, Verdict: s.Verdict, Reason: s.Reason, Commit: s.Build.Commit}
 	for _, g := range s.Failures {
 		f := listed(g.Finding, "")
-		f.Trend = g.Trend
+		f.Trend, f.Clues = g.Trend, g.Clues
 		if f.Status, f.Runs = g.Status, len(g.Runs); g.Dir != "" {
 			f.Dir = filepath.Join(dir, g.Dir)
 		}
@@ -112,6 +112,7 @@ type listedFinding struct {
 	Status   string          `json:"status,omitempty"`
 	Trend    ledger.Trend    `json:"trend,omitempty"`
 	Story    []string        `json:"story"`
+	Clues    []string        `json:"clues,omitempty"`
 	Output   []string        `json:"output,omitempty"`
 	Minimal  bool            `json:"minimal"`
 	Faults   []finding.Fault `json:"faults,omitempty"`

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -26,7 +24,7 @@ import (
 // clock skew.
 func morning(findings int) *Soak {
 	s := night()
-	s.System, s.SystemVersion, s.State, s.Runs, s.Listed = "etcd", "3.5.4", SoakDone, s.Runs[:1], nil
+	s.System, s.SystemVersion, s.State, s.Runs, s.Listed, s.Known = "etcd", "3.5.4", SoakDone, s.Runs[:1], nil, nil
 	s.Scope = &guarantee.Scope{Kinds: []string{"kill", "partition", "clock", "power", "disk-error", "bit-flip"}, Workloads: []string{"list-append", "lock"}, Nodes: 3, HasFile: true}
 	names := []guarantee.Name{"writes-survive", "reads-current", "isolation", "replicas-agree", "other-results", "no-crashes", "service-returns"}
 	s.Scope.Uses = []guarantee.Workload{{Name: "list-append", Feature: "lists", Tests: names[:5]}}
@@ -81,44 +79,36 @@ func TestHostileTextInAComparisonStaysText(t *testing.T) {
 	}
 }
 
-func TestTheFirstScreenOfASoakSaysWhatItsStoreGuarantees(t *testing.T) {
+func TestTheFirstScreenOfASoakSaysWhatHappened(t *testing.T) {
 	need.Full(t)
 	b := newBrowser(t)
-	readable, err := os.ReadFile("testdata/readable.js")
-	if err != nil {
-		t.Fatal(err)
-	}
 	for findings, wants := range map[int][]string{
-		0:  {"Nothing.", "No finding since last-night"},
-		1:  {"“Nodes do not crash” with power failures", "1 finding since last-night"},
-		20: {"“Acknowledged writes survive” with", "20 findings since last-night"},
+		0:  {"No violations found", "There is nothing to fix.", "on 3 real nodes", "Faults: crashes"},
+		1:  {"1 of 2 runs violated", "page a is out of range", "rift replay run"},
+		3:  {"page a is", "page b is", "page c is"},
+		20: {"20 findings", "and 15 more"},
 	} {
-		dir := t.TempDir()
-		if err := WriteSoak(dir, morning(findings)); err != nil {
-			t.Fatal(err)
-		}
-		for _, width := range []int64{1280, 400} {
-			b.Do(t, chromedp.Navigate("about:blank"), chromedp.EmulateViewport(width, 860), chromedp.Navigate("file://"+filepath.Join(dir, soak.HTMLFile)), settled)
-			screen := browsertest.Value(t, b, chromedp.Evaluate[string](`[...document.querySelectorAll("h1, #overview dd")]
-				.filter((e) => e.getBoundingClientRect().bottom <= innerHeight).map((e) => e.textContent).join("\n")`))
-			for _, want := range append(wants, "etcd 3.5.4", "3 real nodes", "All guarantees with", "clock skew") {
+		address := drawSoak(t, morning(findings))
+		for _, width := range []int64{1400, 420} {
+			b.Do(t, chromedp.Navigate("about:blank"), chromedp.EmulateViewport(width, 860), chromedp.Navigate(address), settled)
+			screen := browsertest.Value(t, b, chromedp.Evaluate[string](`[...document.querySelectorAll("header, h1, h3, p, li, code")]
+				.filter((e) => e.checkVisibility() && e.getBoundingClientRect().bottom <= innerHeight).map((e) => e.textContent).join("\n")`))
+			for _, want := range append(wants, "etcd 3.5.4") {
 				if !strings.Contains(screen, want) {
 					t.Errorf("%d findings, width %d: the first screen lacks %q:\n%s", findings, width, want, screen)
 				}
 			}
 			problems := browsertest.Value(t, b, chromedp.Evaluate[[]string](`{
 				const all = (selector) => [...document.querySelectorAll(selector)], cells = all(".guarantees tbody td");
-				const kinds = (of) => new Set(cells.map(of)).size, sign = (td) => td.querySelector("b").innerText;
 				Object.entries({
-					"the page scrolls sideways": document.documentElement.scrollWidth > innerWidth,
-					"the table ends below the first screen": innerWidth > 1000 && all("#news li").length < 2 && cells.at(-1).getBoundingClientRect().bottom > innerHeight,
-					"the first news are below the first screen": innerWidth > 1000 && all("#news li").slice(0, 5).some((li) => li.getBoundingClientRect().bottom > innerHeight),
-					"two results differ only in colour": kinds(sign) !== kinds((td) => sign(td) + td.classList[0]),
-					"a link leads nowhere": all("#guarantees a").some((a) => !document.getElementById(a.hash.slice(1))),
-					"the findings are not folded": all("#broken details[open]").length > 1,
-				}).filter(([, is]) => is).map(([what]) => what).concat((`+string(readable)+`)())
+					"a table with a ✓ is folded": cells.some((td) => td.firstChild.textContent === "✓" && !td.checkVisibility()),
+					"the table comes before a finding": all("article, .guarantees").at(-1).tagName !== "TABLE",
+					"a finding is folded": all("article .commands").some((e) => !e.checkVisibility()),
+					"a cell without a violation draws the eye": cells.some((td) => getComputedStyle(td).backgroundColor !== "rgba(0, 0, 0, 0)" && td.firstChild.textContent !== "✗"),
+					"a link leads nowhere": all("a[href^='#']").some((a) => !document.getElementById(a.hash.slice(1))),
+				}).filter(([, is]) => is).map(([what]) => what)
 			}`))
-			if len(problems) > 0 {
+			if problems = append(problems, problemsOf(t, b, "readable.js")...); len(problems) > 0 {
 				t.Errorf("%d findings, width %d: %q", findings, width, problems)
 			}
 		}

@@ -63,7 +63,7 @@ func TestSoakShowsCrashPoints(t *testing.T) {
 	s := night()
 	s.Points, s.Generation = somePoints, 1
 	text := func(w io.Writer, s *Soak) error { return WriteSoakText(w, "night", s) }
-	for name, write := range map[string]func(io.Writer, *Soak) error{"text": text, "html": soak.WriteHTML, "markdown": soak.WriteMarkdown} {
+	for name, write := range map[string]func(io.Writer, *Soak) error{"text": text, "html": soak.WriteHTML} {
 		var b bytes.Buffer
 		if err := write(&b, s); err != nil {
 			t.Fatal(err)

@@ -84,8 +84,19 @@ func ReadSoak(dir string) (*Soak, error) { return ledger.Read(dir) }
 // WriteSoak saves a soak's record in dir, followed by its HTML, JUnit and Markdown summaries.
 func WriteSoak(dir string, s *Soak) error { return soak.Write(dir, s) }
 
-// WriteSoakText writes a terminal summary of the soak in dir. Findings come last.
+// WriteSoakSummary writes a short summary of the soak in dir for a terminal: whether it passed, what
+// broke, and what was tested.
+func WriteSoakSummary(w io.Writer, dir string, s *Soak) error { return soak.WriteSummary(w, dir, s) }
+
+// WriteSoakText is like [WriteSoakSummary], but adds the story of each finding, the table of
+// guarantees, and the other details.
 func WriteSoakText(w io.Writer, dir string, s *Soak) error { return soak.WriteText(w, dir, s) }
+
+// WriteSoakHTML writes the page of a soak. Its links are relative to the soak's directory.
+func WriteSoakHTML(w io.Writer, s *Soak) error { return soak.WriteHTML(w, s) }
+
+// WriteSoakMarkdown writes the summary of a soak for a CI job's page.
+func WriteSoakMarkdown(w io.Writer, s *Soak) error { return soak.WriteMarkdown(w, s) }
 
 // WriteSoakComparison writes the guarantees of two soaks in one table, and lists the findings that
 // only one of them has. The format is text, markdown or html. It calls the Sum method of both.

@@ -53,8 +53,9 @@ func night() *Soak {
 
 // soakFormats are the summaries of a soak, by the ends of their goldens' names.
 var soakFormats = map[string]func(io.Writer, *Soak) error{
-	"text": func(w io.Writer, s *Soak) error { return WriteSoakText(w, "store/night", s) },
-	"md":   soak.WriteMarkdown, "xml": soak.WriteJUnit, "html": soak.WriteHTML,
+	"text":    func(w io.Writer, s *Soak) error { return WriteSoakText(w, "store/night", s) },
+	"summary": func(w io.Writer, s *Soak) error { return WriteSoakSummary(w, "store/night", s) },
+	"md":      soak.WriteMarkdown, "xml": soak.WriteJUnit, "html": soak.WriteHTML,
 }
 
 func TestSoakSummariesMatchTheirGoldens(t *testing.T) {

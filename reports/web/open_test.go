@@ -48,12 +48,9 @@ func seeWhatIsOpen(t *testing.T, r *reader) {
 	if open := text(".open"); !strings.Contains(open, "c0ffee") || strings.Contains(open, "pull.log") || !strings.Contains(text("#changes"), "pull.log") || text("#failures") != "" {
 		t.Errorf("the index mixes nights and pull requests:\n%s", text("main"))
 	}
-	r.click(".open li a", "What changed")
-	if news := text("#news li"); !strings.Contains(news, "tuesday.log") || !strings.Contains(news, "<b>log.c:7</b>") || !strings.Contains(text("#news li + li"), "FIXED") {
-		t.Errorf("the summary opens with:\n%s", text("#news"))
-	}
-	if !value[bool](r, `news.offsetTop < Math.min(guarantees.offsetTop, innerHeight)`) {
-		t.Error("the news are not on the first screen, above the table")
+	r.click(".open li a", "Earlier findings")
+	if first := text("article"); !strings.Contains(first, "tuesday.log") || !strings.Contains(first, "<b>log.c:7</b>") || !strings.Contains(text("#index"), "fixed") {
+		t.Errorf("the summary opens with:\n%s", text("main"))
 	}
 	r.browser.NoProblems(t)
 }

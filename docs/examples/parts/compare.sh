@@ -9,7 +9,7 @@ shift 2
 run() { "${RIFT:-rift}" "$@" || [ $? -le 2 ]; }
 
 # findings keeps the verdict and the groups of runs, without their paths.
-findings() { sed -En '/^ +(directory|reproduce) |^summary /d; /^(Inconclusive runs|Violations)$/,$p; $p' "$1"; }
+findings() { sed -En '/^ +(report|reproduce|shrink) /d; /^(Findings|Inconclusive runs)$/,/^What was tested$/p; $p' "$1"; }
 
 mkdir -p "$dir"
 run sim "$@" --keep-going --store "$dir/whole" >"$dir/whole.txt"

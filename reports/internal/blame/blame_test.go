@@ -95,7 +95,7 @@ func TestWhoIsToBlame(t *testing.T) {
 		want       Suspect
 	}{
 		{"stale-read", "n3", []string{"n2 write k 5 2000 2010 ok", "n3 read k 4 2020 2021 ok"}, Suspect{
-			Node: "n3", state: "Healthy follower",
+			Node: "n3", state: "Follower under no fault",
 			Story: "n3 returned the wrong result. It was following n1 and was not under any fault.",
 		}},
 		{"stale-read", "n1", []string{"n2 write k 5 7000 7010 ok", "n1 read k 4 7020 7021 ok"}, Suspect{
@@ -145,7 +145,7 @@ func TestWhoIsToBlame(t *testing.T) {
 		}},
 		// n1 had its quorum again when it answered.
 		{"stale-read", "n3", []string{"n1 write k 5 7900 8500 ok", "n3 read k 4 8600 8601 ok"}, Suspect{
-			Node: "n3", state: "Healthy follower",
+			Node: "n3", state: "Follower under no fault",
 			Story: "n3 returned the wrong result. It was following n2 and was not under any fault.",
 		}},
 		// n3 last said that it followed n1, but could not reach it.
@@ -154,7 +154,7 @@ func TestWhoIsToBlame(t *testing.T) {
 		}},
 		// The nodes had not been asked yet, or n1 was about to step down.
 		{"stale-read", "n3", []string{"n2 write k 5 10 20 ok", "n3 read k 4 30 31 ok"}, Suspect{
-			Node: "n3", state: "Healthy follower",
+			Node: "n3", state: "Follower under no fault",
 			Story: "n3 returned the wrong result. It was following n1 and was not under any fault.",
 		}},
 		{"lost-write", "n2", []string{"n1 write k 5 7950 7960 ok", "n2 read k 4 9000 9001 ok"}, Suspect{
@@ -325,7 +325,7 @@ func TestFaultsCountByTheirEffects(t *testing.T) {
 		{"lose-node", nil, "Node just restarted"},
 		{"reboot", []history.Effect{history.EffectExit, history.EffectKill}, "Node just restarted"},
 		{"hibernate", []history.Effect{history.EffectPause}, "Node just resumed after a pause"},
-		{"reboot", nil, "Healthy follower"},
+		{"reboot", nil, "Follower under no fault"},
 	} {
 		run := troubled()
 		e := history.Evidence{Fault: 3, Kind: tc.kind, Effects: tc.effects, Nodes: []string{"n3"}, Proven: true}

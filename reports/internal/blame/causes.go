@@ -17,7 +17,7 @@ import (
 // A Cause is a group of violations whose suspects were in the same state, or several such groups
 // merged into one.
 type Cause struct {
-	Name    string   // "Healthy follower"
+	Name    string   // "Follower under no fault"
 	Kinds   []string // kinds of anomaly, such as "stale-read"
 	Keys    int      // number of affected keys; 0 if the violations have no keys
 	Total   int      // number of violations
@@ -48,7 +48,7 @@ func (c Cause) State() string {
 	return fmt.Sprintf("%s (%s)", strings.ToLower(c.Name), c.Count())
 }
 
-// Line describes the group in one line: "Healthy follower: 68 keys, such as in violation 1".
+// Line describes the group in one line: "Follower under no fault: 68 keys, such as in violation 1".
 func (c Cause) Line() string {
 	return fmt.Sprintf("%s: %s, such as in violation %d", c.Name, c.Count(), c.Numbers[0])
 }

@@ -30,7 +30,7 @@ func TestASecondCauseIsNotHidden(t *testing.T) {
 	for _, c := range p.Causes {
 		groups = append(groups, c.Line())
 	}
-	want := []string{"Healthy follower: 30 keys, such as in violation 1", "Partitioned node: 1 key, such as in violation 2"}
+	want := []string{"Follower under no fault: 30 keys, such as in violation 1", "Partitioned node: 1 key, such as in violation 2"}
 	if !slices.Equal(groups, want) {
 		t.Fatalf("got groups %q, want %q", groups, want)
 	}

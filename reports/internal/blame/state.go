@@ -114,11 +114,11 @@ func (r role) predicates() []string {
 func (r role) healthyState() string {
 	switch r.kind {
 	case leader:
-		return "Healthy leader"
+		return "Leader under no fault"
 	case follower:
-		return "Healthy follower"
+		return "Follower under no fault"
 	}
-	return "Healthy node"
+	return "Node under no fault"
 }
 
 func (c *cluster) role(node string, at time.Duration) role {

@@ -87,12 +87,16 @@ type Data struct {
 // New builds the report of a run.
 func New(run *history.Run, rep checker.Report) Page {
 	ops, err := run.History.Operations()
+	failed := failures(run, rep)
+	if f, ok := lists.Find(failed, func(f failure) bool { return f.Example.Shrunk == finding.Itself }); ok && f.Number > 1 {
+		rep.Reason = f.Last() // the run was shrunk for this failure, so the others are by-products
+	}
 	found := headlined(anomalies(rep.Results), rep.Reason)
 	list := fault.List(run)
 	p := Page{
 		Name: run.Test.Name, Store: storeText(run.Test),
 		Verdict: rep.Verdict, Reason: rep.Reason, Meaning: meaning(run.Test, rep),
-		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep), Failures: failures(run, rep),
+		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep), Failures: failed,
 		Tallies: fault.Tallies(list), Coverage: fault.Cover(run, list), Errors: newErrorOutcomes(ops, run.Test.Reads...),
 		Events: fault.EventLines(list), Points: fault.Points(run.Points), Held: HeldThreads(run, rep),
 		Results: shorten(rep.Results), Plan: run.Plan, Phases: run.Phases, Outages: newOutages(run, rep.Verdict),

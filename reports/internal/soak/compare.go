@@ -36,9 +36,7 @@ func (c Comparison) Table() table {
 			})
 		}
 	}
-	t := summary{&both}.wholeTable()
-	t.Alone = true
-	return t
+	return summary{&both}.tableOf(both.Guarantees)
 }
 
 // Title names both soaks.
@@ -71,7 +69,7 @@ func (c Comparison) Lists() []list {
 		same := t.where(func(other cell) bool {
 			return other.Guarantee == one.Guarantee && other.Was() == one.Was() && other.now() == one.now()
 		})
-		changes = lists.AddOnce(changes, fmt.Sprintf("%s: was %s, now %s.", t.name(same), one.Was(), one.now()))
+		changes = lists.AddOnce(changes, fmt.Sprintf("%s: was %s, now %s.", name(same...), one.Was(), one.now()))
 	}
 	if len(changes) == 0 && len(t.Rows) > 0 {
 		changes = []string{"No cell has another result."}
@@ -117,7 +115,7 @@ func (c Comparison) Write(w io.Writer, format string) error {
 			frame
 		}{c, newFrame(c.Title())})
 	case "markdown":
-		text := "## " + render.MarkdownText(c.Title()) + "\n\n" + render.MarkdownTable(sides) + t.markdown()
+		text := "## " + render.MarkdownText(c.Title()) + "\n\n" + render.MarkdownTable(sides) + t.markdown() + render.MarkdownList(t.Notes())
 		for _, l := range c.Lists() {
 			text += "### " + render.MarkdownText(l.Head) + "\n\n" + render.MarkdownList(l.Lines)
 		}

@@ -1,7 +1,6 @@
 package soak
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -18,101 +17,24 @@ import (
 	"rift/reports/internal/render"
 )
 
-// An entry is a group of runs, with the findings that have only occurred together with it.
-type entry struct {
-	ledger.Group
-	With []ledger.Group
-}
-
-// entriesOf returns the entries of some groups, in their order.
-func entriesOf(groups []ledger.Group) (all []entry) {
-	for _, g := range groups {
-		if at := slices.IndexFunc(all, func(e entry) bool { return e.Entry == g.Entry }); at >= 0 && g.Entry > 0 {
-			all[at].With = append(all[at].With, g)
-		} else {
-			all = append(all, entry{Group: g})
-		}
+// seen says in which runs a finding showed and how, and whether the base build has it too.
+func (s summary) seen(g ledger.Group) string {
+	const most = 3
+	text := "Seen in " + s.numbers(g)
+	switch {
+	case s.Command != nil:
+		return s.extentOfCommand(g)
+	case g.Faults != "" && !g.Example.Minimal: // or its title names them
+		text += " with " + g.Faults.Noun()
 	}
-	return all
-}
-
-// Entries returns those of the soak's findings.
-func (s summary) Entries() []entry { return entriesOf(s.Failures) }
-
-// All returns the entry's groups.
-func (e entry) All() []ledger.Group { return append([]ledger.Group{e.Group}, e.With...) }
-
-// Label returns the entry's status and trend.
-func (e entry) Label() string { return ledger.Label(e.Group) }
-
-// Heading returns a finding's title, or else the beginning of the reason that its runs share.
-func (e entry) Heading() string {
-	const width = 140
-	return cmp.Or(e.Title, prose.Clip(prose.Capitalize(e.What)+": "+e.Reason, width))
-}
-
-// Context says with which faults an entry has shown, and how often.
-func (e entry) Context() string {
-	text := "in " + plural.Count(len(e.Runs), "run")
-	if e.Faults != "" && !e.Example.Minimal { // or its title names them
-		text = "with " + e.Faults.Noun() + ", " + text
-	}
-	if len(e.With) > 0 {
-		text += ", along with " + plural.Count(len(e.With), "other symptom")
-	}
-	return text
-}
-
-// A section is a list of entries with a heading.
-type section struct {
-	Head, ID string
-	Entries  []entry
-}
-
-// Sections returns the findings, the misbehaviour and the inconclusive runs, if there are any.
-func (s summary) Sections() []section {
-	all := []section{
-		{failuresHeading, "broken", s.Entries()},
-		{misbehaviourHeading, "misbehaviour", entriesOf(s.Misbehaviour)},
-		{unprovenHeading, "unproven", entriesOf(s.Unproven)},
-	}
-	return lists.Filter(all, func(one section) bool { return len(one.Entries) > 0 })
-}
-
-// companions returns a sentence for each finding that has only occurred together with an entry's.
-func (s summary) companions(e entry) []string {
-	return lists.Map(e.With, func(g ledger.Group) string {
-		return fmt.Sprintf("In the same runs: %s, as %s.%s", g.Name(), g.What, s.listingNotes(g))
-	})
-}
-
-// title returns a group's name, with its status if it has one.
-func title(g ledger.Group) string {
-	if g.Status == "" {
-		return g.Name()
-	}
-	return "[" + ledger.Label(g) + "] " + g.Name()
-}
-
-// story returns the sentences that describe a group.
-func (s summary) story(g ledger.Group) []string {
-	if len(g.Example.Story) == 0 {
-		return []string{ledger.Example(s.Soak, g).Reason}
-	}
-	return g.Example.Story
-}
-
-// extent says in which runs a finding showed, and how.
-func (s summary) extent(g ledger.Group) string {
-	const most = 5
-	if s.Command != nil {
-		return s.extentOfCommand(g) + s.listingNotes(g)
-	}
-	symptoms := strings.Join(g.Symptoms[:min(len(g.Symptoms), most)], ledger.CauseSeparator)
+	text += ", as " + strings.Join(g.Symptoms[:min(len(g.Symptoms), most)], ledger.CauseSeparator)
 	if len(g.Symptoms) > most {
-		symptoms += " and others"
+		text += " and others"
 	}
-	return strings.TrimSpace(s.Evidence(g) + " Seen in " + s.numbers(g) + ", as " + symptoms + "." + s.listingNotes(g))
+	if ledger.Base(s.Soak) == "" || g.Status == ledger.NotPromised {
+		return text + "."
+	}
+	return text + ". " + g.Example.Baseline.String()
 }
 
 // extentOfCommand says how often a finding of a command showed, among the runs of its program.
@@ -187,9 +109,9 @@ func replayable(r ledger.Run) bool {
 }
 
 // again returns the command line that reproduces a run of the soak in dir. It works in the current
-// directory.
-func again(r ledger.Run, dir string) string {
-	if replayable(r) {
+// directory. A gate follows a change to the code, so its run is repeated with the current build.
+func (s summary) again(r ledger.Run, dir string) string {
+	if replayable(r) && !s.IsGate() {
 		return shell.Rift("replay", filepath.Join(dir, r.Dir))
 	}
 	return shell.Typed(r.Command)
@@ -210,12 +132,9 @@ func (s summary) commands(r ledger.Run) (list []render.Command) {
 	return list
 }
 
-// commandLines returns a run's commands as a shell script, with their names as comments.
-func (s summary) commandLines(r ledger.Run) (lines []string) {
-	for _, c := range s.commands(r) {
-		lines = append(lines, "# "+strings.TrimSuffix(c.Name+", "+c.Doc, ", "), prose.Visible(c.Value))
-	}
-	return lines
+// scriptOf returns a command as lines of a shell script, with its name as a comment.
+func scriptOf(c render.Command) []string {
+	return []string{"# " + strings.TrimSuffix(c.Name+", "+c.Doc, ", "), prose.Visible(c.Value)}
 }
 
 // standsAlone reports whether the recorded command lines name no file, such as a system file.

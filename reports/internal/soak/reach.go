@@ -1,7 +1,6 @@
 package soak
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,10 +12,8 @@ import (
 	"rift/internal/history/replication"
 	"rift/internal/prose"
 	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/guarantee"
 )
-
-// reachHeading is the heading above what a soak has reached, and what it has not.
-const reachHeading = "Coverage"
 
 // discoveries returns how many new behaviours each finished run has shown.
 func (s summary) discoveries() (counts []int) {
@@ -42,7 +39,7 @@ const (
 // reach says what the runs have tested and what they have not, and what to change.
 func (s summary) reach() []string {
 	if s.Command != nil {
-		return slices.Concat(s.Command.Untested, s.Leaks, s.repeats())
+		return slices.Concat(s.Leaks, s.repeats())
 	}
 	if len(s.Behaviours) == 0 && (!s.IsSearch() || s.Counts.Ended() == 0) {
 		return nil
@@ -53,33 +50,42 @@ func (s summary) reach() []string {
 	if s.IsGate() { // its length is fixed, so it needs no advice on that
 		return s.cluster()
 	}
-	return slices.Concat(s.cluster(), s.trend(), s.unreached(), s.functions(), s.gaps(), s.avoided(), s.repeats())
+	return slices.Concat(s.cluster(), s.trend(), s.unreached(), s.functions(), s.gaps(), s.avoided(), s.repeats(), s.unmatched())
 }
 
 // cluster says what the faults did to a replicated store, and how it behaves.
 func (s summary) cluster() (lines []string) {
-	if s.Replication == (replication.Summary{}) {
-		return nil
+	r := s.Replication
+	if r.Elects { // the others never wait for a follower
+		r.Evictions, r.Eviction = 0, 0
 	}
-	lines = []string{fmt.Sprintf("The runs with a verdict had %s.", prose.List(s.Replication.Counts()))}
-	if learned := s.Replication.Sentences(); len(learned) > 0 {
+	if r.Deposed > 0 && r.Writers == replication.AllWriters { // they only forward them
+		r.Writers = ""
+	}
+	if r.Events != (replication.Events{}) {
+		lines = []string{fmt.Sprintf("The runs with a verdict had %s.", prose.List(r.Counts()))}
+	}
+	if learned := r.Sentences(); len(learned) > 0 {
 		lines = append(lines, strings.Join(learned, " "))
 	}
 	return lines
 }
 
-// repeats says whether the simulated runs that ran twice repeated exactly.
-func (s summary) repeats() (lines []string) {
-	twice := slices.DeleteFunc(slices.Clone(s.Runs), func(r ledger.Run) bool { return !r.Repeated })
-	differing := slices.DeleteFunc(slices.Clone(twice), func(r ledger.Run) bool { return r.Difference == "" })
-	if len(twice) > 0 {
-		lines = append(lines, fmt.Sprintf("Of %s that ran twice, %d repeated exactly.", plural.Count(len(twice), "run"), len(twice)-len(differing)))
+// unmatched names the entries of --known that no soak has had.
+func (s summary) unmatched() []string {
+	if _, entries := ledger.Stale(s.Soak); len(entries) > 0 {
+		return []string{"No soak so far has had these entries of --known, so they may be stale: " + prose.FirstFew(entries, ledger.MaxShown)}
 	}
+	return nil
+}
+
+// repeats says which simulated runs may not replay exactly.
+func (s summary) repeats() (lines []string) {
 	if doubted := ledger.Doubted(s.Soak); len(doubted) > 0 {
 		lines = append(lines, fmt.Sprintf("The violation of run %d was seen only from a snapshot so far; `rift replay` repeats it from boot.", doubted[0]))
 	}
-	if len(differing) > 0 {
-		lines = append(lines, fmt.Sprintf("The two runs of seed %d first differ at %s.", differing[0].Seed, differing[0].Difference))
+	if r, ok := lists.Find(s.Runs, func(r ledger.Run) bool { return r.Repeated && r.Difference != "" }); ok {
+		lines = append(lines, fmt.Sprintf("Seed %d did not repeat exactly. Its two runs first differ at %s.", r.Seed, r.Difference))
 	}
 	return lines
 }
@@ -98,14 +104,13 @@ func (s summary) trend() []string {
 	case len(s.Behaviours) >= ledger.MaxBehaviours:
 		line += " That is the limit, so later runs were not compared."
 	case len(counts) < minRuns:
-		line += fmt.Sprintf(" It takes %d runs to see whether that has levelled off.", minRuns)
 	case fruitful*exploringShare >= len(recent):
 		line += fmt.Sprintf(" %s, so a longer soak would find more: raise --time, or add machines with --part.", trend)
+	case slices.ContainsFunc(s.Guarantees, guarantee.Cell.Open) || !s.Enumeration.Finished(): // more time would finish those
 	default:
 		line += fmt.Sprintf(" %s, so more time would add little. Give the system file more `admin:` operations, `vary:` ranges or client functions.", trend)
 	}
-	newest := slices.MaxFunc(slices.Sorted(maps.Keys(s.Behaviours)), func(a, b string) int { return cmp.Compare(s.Behaviours[a], s.Behaviours[b]) })
-	return []string{line, fmt.Sprintf("The newest came in run %d: %s", s.Behaviours[newest], newest)}
+	return []string{line}
 }
 
 // unreached lists the workloads and faults that have not been tested.
@@ -139,24 +144,18 @@ func (s summary) unreached() (lines []string) {
 	unmet := slices.DeleteFunc(slices.Sorted(maps.Keys(s.Situations)), func(name string) bool { return s.Situations[name] > 0 })
 	add("Workloads that never ran", unrun, "Run longer, or name them in "+flag+".")
 	add("Workloads without a verdict", undecided, "Their runs' reports say why.")
-	add("Faults and admin operations that were never picked", unplanned, "Run longer, or name them in --nemesis.")
+	add("Kinds of fault that were never picked", unplanned, "Run longer, or name them in --nemesis.")
 	add("Rare situations that were never reached", unmet, "Some take hundreds of runs.")
-	add("Faults and admin operations that never took effect", ineffective, "Their runs' reports say why, and `rift doctor` tries the faults.")
 	return lines
 }
 
-// The size of the plot of behaviours, in the units of its viewBox.
-const plotWidth, plotHeight = 600, 100
-
-// Curve returns the points of a line that shows the number of behaviours after each run.
-func (p page) Curve() string {
-	counts, total := p.discoveries(), 0
-	points := []string{fmt.Sprintf("0,%d", plotHeight)}
-	for i, n := range counts {
-		total += n
-		points = append(points, fmt.Sprintf("%d,%d", plotWidth*(i+1)/len(counts), plotHeight-plotHeight*total/max(1, len(p.Behaviours))))
+// missedGrids returns a table of the functions for recovery, replication or errors that never ran.
+func (s summary) missedGrids() []grid {
+	g := grid{"Functions for recovery, replication or errors that never ran", [][]string{{"package", "functions"}}}
+	for _, m := range s.Missed() {
+		g.Rows = append(g.Rows, []string{m.Package, strings.Join(m.Functions, ", ")})
 	}
-	return strings.Join(points, " ")
+	return lists.Filter([]grid{g}, func(g grid) bool { return len(g.Rows) > 1 })
 }
 
 // functions says how much of the store's code has run, and names the most that has not.

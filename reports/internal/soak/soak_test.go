@@ -13,6 +13,7 @@ import (
 	"rift/internal/history/crashstate"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/guarantee"
 )
 
 // TestASoakTellsWhatNeverHeld has an assertion that holds in one of two runs, and one in none.
@@ -43,22 +44,25 @@ func TestAFrequentViolationDoesNotHideAnotherInItsRuns(t *testing.T) {
 	}
 }
 
-func TestAdviceDependsOnTheLastQuarter(t *testing.T) {
+func TestMoreTimeIsCalledUselessOnlyIfNothingIsLeftToDo(t *testing.T) {
+	open := []guarantee.Cell{{Result: guarantee.Untested}}
 	for _, c := range []struct {
 		runs, lastNew int
+		cells         []guarantee.Cell
 		want          string
 	}{
-		{40, 30, "0 of the last 10 runs showed a new one, so more time would add little"},
-		{40, 31, "1 of the last 10 runs showed a new one, so a longer soak would find more"},
-		{19, 1, "It takes 20 runs"},
+		{40, 30, nil, "more time would add little"},
+		{40, 30, open, ""},
+		{40, 31, nil, "a longer soak would find more"},
+		{19, 1, nil, ""},
 	} {
-		var s ledger.Soak
+		s := ledger.Soak{Guarantees: c.cells}
 		for number := 1; number <= c.runs; number++ {
 			s.Runs = append(s.Runs, ledger.Run{Number: number, Outcome: ledger.OutcomeValid})
 			s.AddBehaviour(fmt.Sprint("log: ", min(number, c.lastNew)), number)
 		}
-		got := strings.Join(summary{&s}.reach(), "\n")
-		if !strings.Contains(got, c.want) || !strings.Contains(got, fmt.Sprintf("came in run %d:", c.lastNew)) {
+		advice := regexp.MustCompile(`more time would add little|a longer soak would find more`)
+		if got := strings.Join(summary{&s}.reach(), "\n"); advice.FindString(got) != c.want {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}
@@ -92,7 +96,7 @@ func TestASummarySaysHowAListedIDMatches(t *testing.T) {
 		for i, f := range []finding.Failure{shrunk, whole} {
 			s.Runs = append(s.Runs, ledger.Run{Number: i + 1, Outcome: ledger.OutcomeInvalid, Failures: []finding.Failure{f}})
 			s.Sum()
-			text, excused := s.extent(s.Failures[0]), s.Gate() == checker.Valid
+			text, excused := s.cardOf(s.Failures[0]).Warning, s.Gate() == checker.Valid
 			if excused != f.Minimal || excused == strings.Contains(text, "does not excuse run 2") || strings.Contains(text, "List "+s.Failures[0].ID+" instead") != warns {
 				t.Errorf("with %s listed, the gate is %s: %s", listed, s.Gate(), text)
 			}

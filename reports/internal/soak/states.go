@@ -12,16 +12,16 @@ import (
 	"rift/internal/search/ledger"
 )
 
-// StatesHeading returns the heading above the result of the enumeration.
-func (s summary) StatesHeading() string {
-	if s.AtRequests() {
+// statesHeading returns the heading above the result of the enumeration.
+func (s summary) statesHeading() string {
+	if s.atRequests() {
 		return "Faults at requests"
 	}
 	return "Crash states"
 }
 
-// AtRequests reports whether the soak enumerates the requests of an application, not file calls.
-func (s summary) AtRequests() bool { return len(s.Enumeration.Requests()) > 0 }
+// atRequests reports whether the soak enumerates the requests of an application, not file calls.
+func (s summary) atRequests() bool { return len(s.Enumeration.Requests()) > 0 }
 
 // statesNamed is how many states with the same outcome a summary names.
 const statesNamed = 3
@@ -60,7 +60,7 @@ func (s summary) states() (lines []string) {
 	for p := range points {
 		frees = frees || p.Stage == history.StageServing && slices.Contains([]string{"rename", "unlink", "truncate"}, p.Call)
 	}
-	if counts.Total() > 0 && !frees && !s.AtRequests() {
+	if counts.Total() > 0 && !frees && !s.atRequests() {
 		lines = append(lines, "The store never renamed, deleted or truncated a file while serving. If it compacts or rotates "+
 			"files, give its thresholds low `vary:` ranges, or add an `admin:` operation for that.")
 	}
@@ -84,7 +84,7 @@ func (s summary) statesOfCommand(c *ledger.Command) []string {
 func (s summary) progress(counts crashstate.Counts, points map[history.CrashPoint]bool) string {
 	whole := !slices.ContainsFunc(s.Enumeration.Setups, func(setup crashstate.Setup) bool { return setup.Problem != "" || setup.KillsOnly })
 	subject, unit, places := "store", "crash state", plural.Count(len(points), "crash point")
-	if s.AtRequests() {
+	if s.atRequests() {
 		subject, unit, places = "application", "fault", plural.Thousands(len(points))+" requests and responses"
 	}
 	if counts[crashstate.Valid] == counts.Total() && s.Enumeration.Finished() && whole {
@@ -105,7 +105,7 @@ func (s summary) progress(counts crashstate.Counts, points map[history.CrashPoin
 		line += fmt.Sprintf(" %s may have caused one.", plural.Count(n, unit))
 	}
 	if !s.Enumeration.Finished() {
-		line += " A longer soak would try the rest, and find more."
+		line += " A longer soak would try the rest."
 	}
 	return line
 }
@@ -137,36 +137,20 @@ func evidenceOf(s crashstate.State) string {
 	return fmt.Sprint("run ", s.Run)
 }
 
-// A stateTable lists the crash points of one setup.
-type stateTable struct {
-	Summary string
-	Rows    []stateRow
-}
-
-type stateRow struct {
-	Point        string
-	Tried, Total int
-	Note         string
-}
-
-// StateTables returns a table for each setup that has points.
-func (p page) StateTables() (tables []stateTable) {
-	for _, setup := range p.Enumeration.Setups {
-		var t stateTable
-		tried, total := 0, 0
+// stateGrids returns a table for each setup that has points.
+func (s summary) stateGrids() (grids []grid) {
+	for _, setup := range s.Enumeration.Setups {
+		g := grid{setup.Name + " (a # stands for a number or an ID)", [][]string{{"where", "tried", "note"}}}
 		for _, point := range setup.Points {
-			counts := point.Counts()
-			if len(counts) == 0 {
-				continue
+			if counts := point.Counts(); len(counts) > 0 {
+				g.Rows = append(g.Rows, []string{point.String(), fmt.Sprintf("%d of %d", counts.Tried(), counts.Total()), noteOn(point)})
 			}
-			t.Rows = append(t.Rows, stateRow{point.String(), counts.Tried(), counts.Total(), noteOn(point)})
-			tried, total = tried+counts.Tried(), total+counts.Total()
 		}
-		if t.Summary = fmt.Sprintf("%s: %s of %s tried", setup.Name, plural.Thousands(tried), plural.Thousands(total)); total > 0 {
-			tables = append(tables, t)
+		if len(g.Rows) > 1 {
+			grids = append(grids, g)
 		}
 	}
-	return tables
+	return grids
 }
 
 // noteOn names the runs in which states of a point were not valid.

@@ -14,11 +14,8 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
-	"rift/internal/base/cli/shell"
-	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger"
-	"rift/reports/internal/fault"
 	"rift/reports/internal/render"
 )
 
@@ -27,13 +24,6 @@ const (
 	HTMLFile     = "soak.html"
 	junitFile    = "soak.xml"
 	markdownFile = "soak.md"
-)
-
-// The headings above the groups of runs.
-const (
-	failuresHeading     = "Findings"
-	misbehaviourHeading = "Misbehaviour"
-	unprovenHeading     = "Inconclusive runs"
 )
 
 // A summary is a soak's record, with the methods that describe it in any format.
@@ -80,7 +70,12 @@ func (s summary) facts() []render.Fact {
 	if onReal := s.realRuns(); onReal > 0 {
 		add("real", "On real nodes", plural.Count(onReal, "run"))
 	}
-	list = append(list, s.deployments()...)
+	if names := s.deployments(); len(names) > 0 {
+		add("deployments", "Deployments", strings.Join(names, ", ")+".")
+	}
+	if len(s.LeftOut) > 0 {
+		add("left-out", "Left out", strings.Join(s.LeftOut, " "))
+	}
 	add("made in", "Duration", s.pace())
 	if s.Shrinking > 0 {
 		add("shrinking", "Shrinking", time.Duration(s.Shrinking).Round(time.Second).String())
@@ -104,6 +99,9 @@ func (s summary) facts() []render.Fact {
 		add("asked for", "Flags", text)
 	}
 	add("started", "Started", s.Started.UTC().Format("2006-01-02 15:04:05 UTC"))
+	if s.Build.Commit != "" {
+		add("commit", "Commit", s.Build.Commit)
+	}
 	if s.Build.Program != "" {
 		add("program", "Program", s.Build.Program)
 	}
@@ -151,88 +149,16 @@ func (s summary) state() string {
 	return "running, or killed (if so, it can be resumed)"
 }
 
-// WriteText writes the summary for a terminal. Guarantees come first, and findings last.
-func WriteText(w io.Writer, dir string, soak *ledger.Soak) error {
-	s := summary{soak}
-	if s.IsGate() {
-		return s.writeGate(w, dir)
-	}
-	p := render.NewPrinter(w)
-	p.Line("")
-	p.Verdict(s.Verdict, s.Reason)
-	s.Table().print(p)
-	for _, promise := range s.Promises() {
-		p.Line("\n%s\n%s", promise.Name, promise.Value) // without an indent, which would matter in YAML
-	}
-	p.Heading(map[bool]string{false: "Soak", true: "Search"}[s.IsSearch()])
-	p.Rows(render.FactRows(append(s.facts(), s.changes()...)))
-	p.List(reachHeading, s.reach())
-	if lines := s.states(); len(lines) > 0 {
-		p.List(s.StatesHeading(), lines)
-	} else {
-		p.List("Crash points", fault.Points(s.Points).Lines())
-	}
-	printGroups(p, unprovenHeading, dir, s, s.Unproven)
-	printGroups(p, misbehaviourHeading, dir, s, s.Misbehaviour)
-	printGroups(p, failuresHeading, dir, s, s.Failures)
-	p.List(unseenHeading, s.Unseen())
-	p.List(newsHeading, lists.Map(s.News(), newsItem.String))
-	if p.Line(""); s.Kept() {
-		p.Line("summary %s", filepath.Join(dir, HTMLFile))
-	}
-	if s.State != ledger.Done && !s.IsSearch() {
-		p.Command("resume  ", resumeCommand(dir))
-	}
-	p.Verdict(s.Verdict, s.Reason)
-	return p.Err
+// resumable reports whether the soak has not finished, and --resume can continue it.
+func (s summary) resumable() bool {
+	return s.State != ledger.Done && !s.IsSearch() && !s.IsGate() && s.Merged == nil
 }
 
-// maxStories is how many findings of a store a terminal shows in full. The page has all stories.
-const maxStories = 5
-
-func printGroups(p *render.Printer, head, dir string, s summary, groups []ledger.Group) {
-	if len(groups) == 0 {
-		return
+// Subject names what the soak has tested, with its version and the settings that the user chose.
+func (s summary) Subject() string {
+	name := strings.TrimSpace(s.System + " " + s.SystemVersion)
+	if set := strings.Trim(s.Flags["set"]+","+s.Flags["bug"], ","); set != "" {
+		name += " (" + strings.ReplaceAll(set, ",", ", ") + ")"
 	}
-	p.Heading(head)
-	for i, e := range entriesOf(groups) {
-		g := e.Group
-		first := ledger.Example(s.Soak, g)
-		if g.Title == "" {
-			p.Line("  %s: %s", p.Style("1", title(g)), s.numbers(g))
-			p.Line("    %s", g.Reason)
-			for _, line := range g.Example.Output {
-				p.Line("       | %s", line)
-			}
-		} else {
-			if i > 0 {
-				p.Line("")
-			}
-			p.Line("  %s", p.Style("1", title(g)))
-			if story := s.story(g); i < maxStories || s.Command != nil || !s.Kept() {
-				p.Steps(4, story)
-			} else {
-				p.Line("    %s", story[len(story)-1])
-			}
-			for _, line := range g.Example.Output {
-				p.Line("       | %s", line)
-			}
-			p.Line("    %s %s", g.Basis, s.extent(g))
-			for _, line := range s.companions(e) {
-				p.Line("    %s", line)
-			}
-		}
-		if report := first.Report(); report != "" {
-			p.Line("    report     %s", filepath.Join(dir, report))
-		}
-		p.Command("    reproduce  ", again(first, dir))
-		if command := s.shrinkCommand(g, dir); command != "" {
-			p.Command("    shrink     ", command)
-		}
-	}
-}
-
-// resumeCommand returns the command line that resumes the soak in dir.
-func resumeCommand(dir string) string {
-	return shell.Rift("soak", "--resume", "--name", filepath.Base(dir), "--store", filepath.Dir(dir))
+	return name
 }

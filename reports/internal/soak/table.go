@@ -13,18 +13,16 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/prose"
+	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/guarantee"
 	"rift/reports/internal/render"
 )
 
-const guaranteesHeading = "Guarantees"
-
 // A table is a soak's guarantees, as all formats show them.
 type table struct {
-	Columns []faultclass.Class
-	Rows    []row
-	Alone   bool   // its page has no findings to link to
-	whole   *table // with the rows and columns that cannot apply; nil if this one has them
+	Columns  []faultclass.Class
+	Rows     []row
+	ruledOut []cell // of the rows and columns that it leaves out
 }
 
 type row struct {
@@ -34,37 +32,54 @@ type row struct {
 
 type cell struct {
 	guarantee.Cell
-	Entries []entry        // of its findings
-	Before  guarantee.Cell // in the soak that it is compared with, if any
+	findings []string       // their names
+	Before   guarantee.Cell // in the soak that it is compared with, if any
 }
 
-// Table returns the table of guarantees, without the rows and columns that cannot apply. It has no
-// rows if the soak has none.
-func (s summary) Table() table {
+// table returns the table of guarantees, without the rows and columns that cannot apply. It
+// compares only the cells that both soaks have finished, and that follow from no other.
+func (s summary) table() table {
 	possible := lists.Filter(s.Guarantees, func(c guarantee.Cell) bool { return !c.RuledOut })
-	t := s.tableOf(lists.Filter(s.Guarantees, func(c guarantee.Cell) bool {
+	applies := func(c guarantee.Cell) bool {
 		return slices.ContainsFunc(possible, func(other guarantee.Cell) bool { return other.Guarantee == c.Guarantee }) &&
 			slices.ContainsFunc(possible, func(other guarantee.Cell) bool { return other.Faults == c.Faults })
-	}))
-	t.whole = new(s.wholeTable())
+	}
+	t := s.tableOf(lists.Filter(s.Guarantees, applies))
+	t.ruledOut = s.tableOf(s.Guarantees).where(func(c cell) bool { return !applies(c.Cell) })
+	for _, r := range t.Rows {
+		for i, c := range r.Cells {
+			if c.Result == guarantee.Untested || c.Before.Result == guarantee.Untested || c.Implied {
+				r.Cells[i].Before = guarantee.Cell{}
+			}
+		}
+	}
 	return t
 }
 
-func (s summary) wholeTable() table { return s.tableOf(s.Guarantees) }
-
 func (s summary) tableOf(cells []guarantee.Cell) (t table) {
-	entries := s.Entries()
+	const width = 80
 	for _, c := range cells {
 		if len(t.Rows) == 0 || t.Rows[len(t.Rows)-1].Name != c.Guarantee {
 			t.Rows = append(t.Rows, row{Name: c.Guarantee})
 		}
-		own := lists.Filter(entries, func(e entry) bool {
-			return slices.ContainsFunc(c.Findings, func(i int) bool { return i >= 0 && i < len(s.Failures) && s.Failures[i].Entry == e.Entry })
-		})
+		var names []string
+		for i, g := range s.Failures {
+			if slices.Contains(c.Findings, i) {
+				names = lists.AddOnce(names, strings.TrimSpace(cmp.Or(g.ID, "“"+prose.Clip(g.Title, width)+"”")+status(g)))
+			}
+		}
 		last := &t.Rows[len(t.Rows)-1]
-		last.Cells, t.Columns = append(last.Cells, cell{c, own, guarantee.Find(s.Before, c.Guarantee, c.Faults)}), lists.AddOnce(t.Columns, c.Faults)
+		last.Cells, t.Columns = append(last.Cells, cell{c, names, guarantee.Find(s.Before, c.Guarantee, c.Faults)}), lists.AddOnce(t.Columns, c.Faults)
 	}
 	return t
+}
+
+// status returns a space and a finding's status in parentheses, or "" if it has none.
+func status(g ledger.Group) string {
+	if g.Status == "" {
+		return ""
+	}
+	return " (" + ledger.Label(g) + ")"
 }
 
 // where returns the cells that match, row by row.
@@ -75,17 +90,20 @@ func (t table) where(matches func(cell) bool) (all []cell) {
 	return all
 }
 
-// A look is how a cell appears. Its sign and its word each suffice without colour.
-type look struct{ Sign, Word, Class, meaning string }
+// HasHeld reports whether any cell has held. If none has, the table only repeats the findings.
+func (t table) HasHeld() bool {
+	return len(t.where(func(c cell) bool { return c.Result == guarantee.Held })) > 0
+}
+
+// A look is how a cell appears. Its sign suffices without colour.
+type look struct{ Sign, Meaning string }
 
 var (
-	held       = look{"✓", "held", "is-valid", "held"}
-	violated   = look{"✗", "violated", "is-invalid", "violated"}
-	implied    = look{"(✗)", "follows", "is-implied", "follows from another violation"}
-	unpromised = look{"○", "not promised", "is-unpromised", "violated, but not promised"}
-	untested   = look{"?", "untested", "is-unknown", "untested, or a run may have violated it"}
-	partial    = look{"n/m", "tests done", "is-unknown", "untested: only n of the m tests on its checklist are done"}
-	ruledOut   = look{"–", "untested", "is-ruled-out", "cannot be tested with this system file and these flags"}
+	held       = look{"✓", "no violation in these tests"}
+	violated   = look{"✗", "violated"}
+	unpromised = look{"○", "violated, but not promised"}
+	unfinished = look{"·", "not finished"}
+	ruledOut   = look{"–", "cannot be tested"}
 )
 
 // Look returns how the cell appears.
@@ -95,36 +113,24 @@ func (c cell) Look() look {
 		return held
 	case c.RuledOut:
 		return ruledOut
-	case c.Open() && c.Checklist.Done < c.Checklist.Total:
-		return partial
 	case c.Result != guarantee.Violated:
-		return untested
+		return unfinished
 	case c.Unpromised:
 		return unpromised
-	case c.Implied:
-		return implied
 	}
 	return violated
 }
 
-// Sign returns that of the cell's look, or else how much of its checklist is done.
-func (c cell) Sign() string {
-	if c.Look() == partial {
-		return fmt.Sprintf("%d/%d", c.Checklist.Done, c.Checklist.Total)
-	}
-	return c.Look().Sign
-}
+// Alarms reports whether the cell should draw the eye. One that follows from another does not.
+func (c cell) Alarms() bool { return c.Look() == violated && !c.Implied }
 
 // Legend explains the signs that the table uses.
 func (t table) Legend() string {
-	used := lists.Filter([]look{held, violated, implied, unpromised, partial, untested, ruledOut}, func(l look) bool {
+	used := lists.Filter([]look{held, violated, unpromised, unfinished, ruledOut}, func(l look) bool {
 		return len(t.where(func(c cell) bool { return c.Look() == l })) > 0
 	})
-	return lists.Join(used, "; ", func(l look) string { return l.Sign + " " + l.meaning }) + "."
+	return lists.Join(used, "; ", func(l look) string { return l.Sign + " " + l.Meaning }) + "."
 }
-
-// HasChanges reports whether any cell differs from the soak that it is compared with.
-func (t table) HasChanges() bool { return len(t.where(func(c cell) bool { return c.Was() != "" })) > 0 }
 
 // Was returns the cell's result in the soak that it is compared with, or "" if that is no news.
 func (c cell) Was() string {
@@ -143,19 +149,6 @@ func (c cell) Models() string {
 		return ""
 	}
 	return c.Strongest.Words() + ", but not " + c.Broken.Words()
-}
-
-// Figure says in a few characters how much was tried for a held cell, or how long its outages were.
-func (c cell) Figure() string {
-	switch {
-	case c.Result != guarantee.Held:
-		return ""
-	case c.LongestOutage > 0:
-		return fmt.Sprintf("%s, max %s", seconds(c.TypicalOutage), seconds(c.LongestOutage))
-	case c.Operations == 0:
-		return plural.Count(c.Runs, "run")
-	}
-	return plural.Thousands(c.Operations) + " ops"
 }
 
 func seconds(d history.Duration) string {
@@ -180,17 +173,16 @@ func extent(e guarantee.Extent) string {
 
 // Detail returns all that is known about the cell, in sentences.
 func (c cell) Detail() string {
-	const named, width = 3, 80
+	const named = 3
 	var all []string
 	add := func(applies bool, sentence string) {
 		if applies {
 			all = append(all, sentence)
 		}
 	}
-	names := lists.Map(c.Entries, func(e entry) string { return cmp.Or(e.ID, "“"+prose.Clip(e.Title, width)+"”") })
-	add(c.Result == guarantee.Held, "Held in "+extent(c.Extent)+".")
+	add(c.Result == guarantee.Held, "No violation in "+extent(c.Extent)+".")
 	add(c.Result == guarantee.Held && len(c.Kinds) > 0, "Faults: "+strings.Join(c.Kinds, ", ")+".")
-	add(len(names) > 0 && !c.Implied, "See "+prose.FirstFew(lists.AddOnce(nil, names...), named)+".")
+	add(len(c.findings) > 0 && !c.Implied, "See "+prose.FirstFew(c.findings, named)+".")
 	add(c.Models() != "", prose.Capitalize(c.Models())+".")
 	add(c.Models() == "" && c.Strongest != "", "Checked as "+c.Strongest.Words()+".")
 	add(c.LongestOutage > 0, fmt.Sprintf("The typical outage lasted %s, and the longest %s.", seconds(c.TypicalOutage), seconds(c.LongestOutage)))
@@ -203,53 +195,44 @@ func (c cell) Detail() string {
 }
 
 // grid returns the table as text, with a header.
-func (t table) grid(title func(guarantee.Name) string, text func(cell) string) [][]string {
+func (t table) grid(title func(guarantee.Name) string) [][]string {
 	grid := [][]string{append([]string{""}, lists.Strings(t.Columns)...)}
 	for _, r := range t.Rows {
-		grid = append(grid, append([]string{title(r.Name)}, lists.Map(r.Cells, text)...))
+		grid = append(grid, append([]string{title(r.Name)}, lists.Map(r.Cells, func(c cell) string {
+			if c.Before.Result != "" && c.Before.Result != c.Result {
+				return cell{Cell: c.Before}.Look().Sign + "→" + c.Look().Sign
+			}
+			return c.Look().Sign
+		})...))
 	}
 	return grid
 }
 
-// print writes the table for a terminal. A narrow one gets shorter labels.
+// print writes the table with its notes for a terminal. A narrow one gets shorter labels.
 func (t table) print(p *render.Printer) {
 	const wide = 100
 	if len(t.Rows) == 0 {
 		return
 	}
-	narrow := p.Columns > 0 && p.Columns < wide
-	title := guarantee.Name.Title
-	if narrow {
-		title = func(n guarantee.Name) string { return prose.Spaced(string(n)) }
-	}
-	grid := t.grid(title, func(c cell) string {
-		if c.Before.Result != "" && c.Before.Result != c.Result {
-			return cell{Cell: c.Before}.Sign() + "→" + c.Sign()
+	grid := t.grid(guarantee.Name.Title)
+	if p.Columns > 0 && p.Columns < wide {
+		grid = t.grid(func(n guarantee.Name) string { return prose.Spaced(string(n)) })
+		if at := slices.Index(t.Columns, faultclass.DiskErrors); at >= 0 {
+			grid[0][at+1] = "disk"
 		}
-		return c.Sign()
-	})
-	if at := slices.Index(t.Columns, faultclass.DiskErrors); narrow && at >= 0 {
-		grid[0][at+1] = "disk"
 	}
-	p.Heading(guaranteesHeading)
+	p.Heading("Guarantees")
 	p.Table(grid[0], grid[1:])
 	p.Line("  %s", t.Legend())
-	for _, note := range t.notes() {
-		p.Line("  %s", note)
+	for _, note := range t.Notes() {
+		p.Line("  - %s", note)
 	}
 }
 
-// markdown returns the table with its notes.
+// markdown returns the table with its legend, or "" if it has no rows.
 func (t table) markdown() string {
 	if len(t.Rows) == 0 {
 		return ""
 	}
-	grid := t.grid(guarantee.Name.Title, func(c cell) string {
-		text := strings.TrimSpace(c.Sign() + " " + c.Figure())
-		if c.Was() != "" {
-			text += " (was " + c.Was() + ")"
-		}
-		return text
-	})
-	return "### " + guaranteesHeading + "\n\n" + render.MarkdownTable(grid) + t.Legend() + "\n\n" + render.MarkdownList(t.notes())
+	return render.MarkdownTable(t.grid(guarantee.Name.Title)) + t.Legend() + "\n\n"
 }

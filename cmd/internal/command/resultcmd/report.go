@@ -29,7 +29,7 @@ func (a app) reportCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "report DIR [DIR]",
 		Short: "Print the report of a run or a soak, for people or for scripts",
-		Long: "Prints a run's stored results. To check the run again, use 'rift check'.\nA soak's directory has the formats text and findings.\n" +
+		Long: "Prints a run's stored results. To check the run again, use 'rift check'.\nA soak's directory has the formats text, summary, html, markdown and findings.\n" +
 			"Given two soaks, it compares their guarantees, as text, markdown or html.\n\nFormats:\n" + formatList(),
 		Example: `  rift report store/latest
   rift report store/latest --format findings
@@ -114,13 +114,17 @@ func (a app) reportSoak(dir, format, out string) error {
 		return usage.Wrap(err)
 	}
 	s.Sum()
-	switch format {
-	case reports.Text.Name:
-		return a.WriteReport(out, func(w io.Writer) error { return reports.WriteSoakText(w, dir, s) })
-	case reports.Findings.Name:
-		return a.WriteReport(out, func(w io.Writer) error { return reports.WriteSoakFindings(escaped(w, out), dir, s) })
+	write, ok := map[string]func(io.Writer) error{
+		reports.Text.Name:     func(w io.Writer) error { return reports.WriteSoakText(w, dir, s) },
+		reports.Summary.Name:  func(w io.Writer) error { return reports.WriteSoakSummary(w, dir, s) },
+		reports.HTML.Name:     func(w io.Writer) error { return reports.WriteSoakHTML(escaped(w, out), s) },
+		reports.Markdown.Name: func(w io.Writer) error { return reports.WriteSoakMarkdown(escaped(w, out), s) },
+		reports.Findings.Name: func(w io.Writer) error { return reports.WriteSoakFindings(escaped(w, out), dir, s) },
+	}[format]
+	if !ok {
+		return usage.Errorf("invalid --format %s for a soak: must be text, summary, html, markdown or findings; %s has soak.xml for JUnit", format, dir)
 	}
-	return usage.Errorf("invalid --format %s for a soak: must be text or findings; %s has soak.html, soak.md and soak.xml", format, dir)
+	return a.WriteReport(out, write)
 }
 
 // compareSoaks prints the soaks in two directories side by side.

@@ -255,7 +255,7 @@ func (a app) work(ctx context.Context, s *soak.Soak) error {
 	if err := s.Work(ctx); err != nil {
 		return err
 	}
-	if err := reports.WriteSoakText(a.Out, s.Dir, s.Record); err != nil {
+	if err := reports.WriteSoakSummary(a.Out, s.Dir, s.Record); err != nil {
 		return err
 	}
 	if n := s.Record.Counts; n.Unmade > 0 && n.Valid+n.Invalid == 0 && s.Record.Build.Restarts == 0 {

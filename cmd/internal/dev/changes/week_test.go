@@ -60,11 +60,11 @@ func TestThreeNightsAndTwoPullRequests(t *testing.T) {
 	p.commit()
 	first := p.job("schedule", "monday", 1)
 	bug := first.soak("rift-store/monday").Failures[0]
-	first.must(0, "cat summary", "What changed", "new", bug.ID, "solo.c:")
+	first.must(0, "cat summary", "Findings", "new", bug.ID, "solo.c:")
 	first.must(1, "grep 'durable: false' summary")
 
 	p.commit(harmless(4), edit{"add a function", "int main(", "int unused(int n) { return n + 1; }\nint main("})
-	p.job("pull_request", "harmless", 0).must(0, "cat summary", "already present", bug.ID, "entered 1 of 2 functions", "Never entered: unused.")
+	p.job("pull_request", "harmless", 0).must(0, "cat summary", "already present", bug.ID, "and ran: write_all.", "but never ran: unused.")
 
 	p.write(".github/rift-known.txt", bug.ID)
 	fix := p.commit(addNoSync.reverted())

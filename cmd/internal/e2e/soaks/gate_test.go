@@ -33,7 +33,8 @@ func TestTheGateIncludesTheRunBeforeItOnce(t *testing.T) {
 	}
 	page := filepath.Join(store, "latest", history.ReportFile)
 	before := e2e.Read(t, page)
-	e2e.InOrder(t, gate(t, store, e2e.ExitValid, "--runs", "2", "--engine", "wasm"), `3 runs`, `Left out .*node-etcd.*--engine wasm.*Real nodes`, `chaos/soak.html`, `VALID`)
+	e2e.InOrder(t, gate(t, store, e2e.ExitValid, "--runs", "2", "--engine", "wasm"), `3 runs`, `chaos/soak.html`, `VALID`)
+	e2e.InOrder(t, e2e.Read(t, filepath.Join(store, "chaos", "soak.md")), `Left out: .*node-etcd.*--engine wasm.*Real nodes`, `<details>`)
 	if e2e.Read(t, page) != before {
 		t.Error("store/latest is no longer the first run")
 	}

@@ -91,7 +91,7 @@ func (m *merger) merge(ctx context.Context) (checker.Verdict, error) {
 			return checker.Unknown, err
 		}
 	}
-	return all.Gate(), reports.WriteSoakText(m.Out, m.dir, all)
+	return all.Gate(), reports.WriteSoakSummary(m.Out, m.dir, all)
 }
 
 // shrunkDirs returns the directories of the smaller runs that were made from failed runs.
