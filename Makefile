@@ -69,8 +69,8 @@ lint: ## run vet, staticcheck, gofumpt and the comment width check, and build fo
 	$(GO) run ./cmd/internal/dev/style
 
 bugs: build ## show that every planted bug is found, and that the healthy node passes
-	$(RIFT) bugs --trials $(BUG_SEEDS) --run-time $(BUG_TIME)
-	$(RIFT) bugs --system sharded --trials $(BUG_SEEDS) --run-time $(BUG_TIME)
+	$(RIFT) bugs --runs $(BUG_SEEDS) --run-time $(BUG_TIME)
+	$(RIFT) bugs --system sharded --runs $(BUG_SEEDS) --run-time $(BUG_TIME)
 
 etcd: build systems ## show that etcd keeps acknowledged writes through kills and power failures
 	$(RIFT) run --name etcd --system etcd --nodes 3 --workload durability --nemesis kill,power --time $(SYSTEMS_TIME) --seed 1

@@ -116,7 +116,7 @@ func Run(ctx context.Context, s Spec) (err error) {
 		down, cancel := sched.WithTimeout(context.WithoutCancel(ctx), tearDownTime)
 		defer cancel()
 		if closed := r.cluster.tearDown(down); closed != nil {
-			err = errors.Join(err, fmt.Errorf("tear down the cluster: %w; run `rift sweep`", closed))
+			err = errors.Join(err, fmt.Errorf("tear down the cluster: %w; run `rift cleanup`", closed))
 		}
 	}()
 	defer func() { err = errors.Join(err, r.savePoints(), r.saveRequests(), r.saveStorage(ctx), r.saveNarrowed()) }()

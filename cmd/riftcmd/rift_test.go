@@ -60,7 +60,7 @@ func TestBadUsageNamesTheFieldAndWhatIsAllowed(t *testing.T) {
 		"rnu":                                  `did you mean "run"?`,
 		"check":                                "DIR",
 		"bugs --only stale":                    "--only",
-		"bugs --seeds 0":                       "--trials",
+		"bugs --seeds 0":                       "--runs",
 		"bench --each 0s":                      "--each",
 		"bench --faults -1":                    "--faults",
 		"bench --faults 1 --kinds kil":         `--kinds: invalid fault "kil"`,

@@ -101,7 +101,7 @@ func FreeSubnets(tag string) ([]netip.Prefix, error) {
 		}
 	}
 	if len(free) == 0 {
-		return nil, errors.New("no free subnet in 198.18.0.0/15: run `rift sweep`, or remove routes to that range")
+		return nil, errors.New("no free subnet in 198.18.0.0/15: run `rift cleanup`, or remove routes to that range")
 	}
 	return free, nil
 }

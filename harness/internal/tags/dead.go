@@ -91,11 +91,11 @@ func LockSweep(ctx context.Context) (unlock func(), err error) {
 	ctx, cancel := context.WithTimeout(ctx, sweepTime)
 	defer cancel()
 	if err := makeOwn(claimsDir()); err != nil {
-		return nil, fmt.Errorf("sweep: %w", err)
+		return nil, fmt.Errorf("clean up: %w", err)
 	}
 	dir, err := os.Open(claimsDir())
 	if err != nil {
-		return nil, fmt.Errorf("sweep: %w", err)
+		return nil, fmt.Errorf("clean up: %w", err)
 	}
 	for {
 		err := unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB)
@@ -104,7 +104,7 @@ func LockSweep(ctx context.Context) (unlock func(), err error) {
 		}
 		if !errors.Is(err, unix.EWOULDBLOCK) || !sched.Sleep(ctx, interval) {
 			dir.Close()
-			return nil, fmt.Errorf("wait for another sweep to finish: %w", errors.Join(err, ctx.Err()))
+			return nil, fmt.Errorf("wait for another cleanup to finish: %w", errors.Join(err, ctx.Err()))
 		}
 	}
 }

@@ -1,7 +1,7 @@
 // Package tags manages run tags. A run's tag is part of the name of every resource that the run
 // creates, and a lock on the tag shows whether the run is still alive.
 //
-// The locks are in /run/rift for root. `rift sweep`, with which every run starts, removes only
+// The locks are in /run/rift for root. `rift cleanup`, with which every run starts, removes only
 // resources whose tag is not locked. Firewall tables and packet queues belong to Rift's socket, and
 // clock skew lives inside a node's process, so neither can outlive its owner. `make kills` kills
 // Rift at random moments, and verifies that the machine ends up unchanged.

@@ -47,7 +47,7 @@ func (s *Shrinker) byProposals(ctx context.Context) (checker.Verdict, error) {
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	made, err := s.Pool.Keep(ctx, x.trial(x.Best.Test))
 	if err == nil && !s.shows(made) {
-		err = fmt.Errorf("the simulation is not deterministic: the same trial no longer shows %s", s.symptom)
+		err = fmt.Errorf("the simulation is not deterministic: the same test no longer shows %s", s.symptom)
 	}
 	if err != nil {
 		return checker.Unknown, errors.Join(err, os.RemoveAll(made.Dir))

@@ -47,7 +47,7 @@ func (s *Shrinker) inSimulation(ctx context.Context) (checker.Verdict, error) {
 		return checker.Unknown, errors.Join(err, os.RemoveAll(made.Dir))
 	}
 	if !s.shows(made) {
-		return checker.Unknown, fmt.Errorf("the simulation is not deterministic: %s has %v, but the same trial had %s",
+		return checker.Unknown, fmt.Errorf("the simulation is not deterministic: %s has %v, but the same test had %s",
 			made.Dir, store.Violations(made.Report), s.symptom)
 	}
 	found := s.findCause(ctx, s.Pool.Run, result.Case, made)

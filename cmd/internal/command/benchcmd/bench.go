@@ -70,7 +70,7 @@ active.`,
 	f.IntVarP(&o.test.Nodes, "nodes", "n", 5, "number of nodes")
 	f.StringVar(&o.cluster, "cluster", "auto", "where to run the nodes: docker, local, ssh or auto")
 	f.DurationVar(&o.each, "each", 5*time.Second, "duration of each measurement")
-	f.IntVar(&o.faults, "faults", 0, "measure faults instead, with this many trials of each kind")
+	f.IntVar(&o.faults, "faults", 0, "measure faults instead, by injecting each kind this many times")
 	f.StringSliceVar(&o.kinds, "kinds", nil, "fault kinds to measure with --faults, such as kill,wipe (default: all)")
 	f.StringVar(&o.write, "write", "", "file to save the fault measurements to")
 	f.IntSliceVar(&o.clients, "clients", []int{1, 10, 100}, "client counts to measure")

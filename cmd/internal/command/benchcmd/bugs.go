@@ -34,7 +34,7 @@ and exits with 0 only if the expected checker found every bug and every run
 without a bug was valid. If that checker has no verdict, diverged replicas
 count instead.`,
 		Example: `  rift bugs
-  rift bugs --only stale-read,lost-ack --trials 1 --run-time 20s`,
+  rift bugs --only stale-read,lost-ack --runs 1 --run-time 20s`,
 		Args: command.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			o.test.Fixed.Nodes = c.Flags().Changed("nodes")
@@ -47,13 +47,14 @@ count instead.`,
 	f := c.Flags()
 	f.StringVar(&o.test.System, "system", "node", "system under test")
 	f.StringVar(&o.test.Program, "bin", "", "node program to use instead of the system's own")
-	f.IntVar(&o.seeds, "trials", 3, "runs per bug, with consecutive seeds starting at --seed")
+	f.IntVar(&o.seeds, "runs", 3, "runs per bug, with consecutive seeds starting at --seed")
 	f.Int64Var(&o.test.Seed, "seed", 1, "first seed")
 	f.DurationVarP(&o.test.Time, "run-time", "t", 45*time.Second, "duration of each run's main phase")
 	f.IntVarP(&o.test.Nodes, "nodes", "n", 5, "number of nodes, unless the system has a fixed size")
 	f.Float64Var(&o.test.Rate, "rate", 0, "total operations per second (0: unlimited)")
 	f.StringSliceVar(&o.only, "only", nil, "run only these bugs")
-	command.Alias(c, "seeds", "trials")
+	command.Alias(c, "seeds", "runs")
+	command.Alias(c, "trials", "runs")
 	command.Alias(c, "time", "run-time")
 	command.ClusterFlag(c, &o.cluster)
 	command.NamespaceFlags(c, &a.Namespace)
@@ -63,7 +64,7 @@ count instead.`,
 
 func (a app) bugs(ctx context.Context, o bugsFlags) error {
 	if o.seeds < 1 {
-		return usage.Errorf("invalid --trials %d: must be at least 1", o.seeds)
+		return usage.Errorf("invalid --runs %d: must be at least 1", o.seeds)
 	}
 	if err := command.CheckCluster(o.cluster); err != nil {
 		return err

@@ -23,7 +23,7 @@ var sections = []section{
 	{"Work on a failure", "shrink adopt regress bisect"},
 	{"Look things up", "list client plan schema version help"},
 	{"Work with results", "serve check merge export convert"},
-	{"Set up and clean up", "sweep agent image completion"},
+	{"Set up and clean up", "cleanup agent image completion"},
 	{"Test Rift itself", "node bugs bench"},
 }
 
@@ -53,7 +53,7 @@ var flagSections = []section{
 	{"Faults", "nemesis plan swarm crash-states keep-quorum pace disk durable-after liveness"},
 	{"Guarantees", "consistency-model model-arg"},
 	{"Simulation", "engine schedule holds from stop-at debug branches"},
-	{"Many runs", "runs seed seeds trials jobs part keep-going give-up base"},
+	{"Many runs", "runs seed seeds tries jobs part keep-going give-up base"},
 	{"Other machines", "cluster hosts namespace context image trust"},
 	{"Results", "name store keep keep-all disk-budget"},
 }

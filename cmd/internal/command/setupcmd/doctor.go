@@ -98,12 +98,13 @@ func (a app) showAvailable(f doctor.Finding) error {
 
 func (a app) sweepCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "sweep",
-		Short: "Clean up after runs that crashed or were killed",
+		Use:     "cleanup",
+		Aliases: []string{"sweep"},
+		Short:   "Clean up after runs that crashed or were killed",
 		Long: `Removes the mounts, containers, networks, namespaces, firewall tables, processes
 and data left behind by rift processes that have died. It touches nothing else,
 and is safe while other tests are running. Every run also does this at its start.`,
-		Example: "  rift sweep",
+		Example: "  rift cleanup",
 		Args:    command.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			removed, err := harness.Sweep(c.Context())

@@ -32,7 +32,7 @@ type machine struct {
 	folder string
 }
 
-// newMachine returns a machine with a tag. If this program is killed, `rift sweep` removes the rest
+// newMachine returns a machine with a tag. If this program is killed, `rift cleanup` removes the rest
 // by that tag.
 func newMachine() (*machine, error) {
 	owner, err := harness.Claim()

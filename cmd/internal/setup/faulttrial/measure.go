@@ -72,7 +72,7 @@ func Measure(ctx context.Context, r runner.Runner, w Wanted, program string) (Me
 	m := Measurements{
 		Date: time.Now().UTC().Format(time.DateOnly), Version: build.Version(), Machine: machine(), Cluster: r.Cluster, Nodes: Nodes, Repetitions: n,
 	}
-	fmt.Fprintf(r.Out, "%s; %d trials of each fault on %d nodes (%s); p50 and p99 in milliseconds\n\n", m.Machine, n, Nodes, r.Cluster)
+	fmt.Fprintf(r.Out, "%s; %d injections of each fault on %d nodes (%s); p50 and p99 in milliseconds\n\n", m.Machine, n, Nodes, r.Cluster)
 	const row = "%-14s %-9s %8s %10s %10s %9s %9s %13s %11s\n"
 	fmt.Fprintf(r.Out, row, "fault", "nodes", "verified", "inject p50", "inject p99", "heal p50", "heal p99", "inject+verify", "heal+verify")
 	var trials []Trial // of the kind at hand

@@ -110,7 +110,7 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 	switch {
 	case errors.Is(failed, harness.ErrNotHealed):
 		fmt.Fprintln(r.Err, "rift:", failed)
-		fmt.Fprintln(r.Err, shell.Advice("rift: run `rift sweep` to remove the remaining faults"))
+		fmt.Fprintln(r.Err, shell.Advice("rift: run `rift cleanup` to remove the remaining faults"))
 	case failed != nil && !errors.Is(failed, harness.ErrInterrupted):
 		if _, err := os.Stat(dir); err != nil { // the run did not begin
 			return judge.Outcome{}, failed
