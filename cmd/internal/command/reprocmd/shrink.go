@@ -33,10 +33,10 @@ Histories are never edited: every candidate is actually run.
 
 A simulated run is shrunk in the simulation, where a candidate that fails once
 always fails. Removing a step changes later random choices, so a part stays only
-if the run passes without it under several seeds (--trials).
+if the run passes without it under several seeds (--tries).
 
 A run on real nodes is shrunk on real nodes. A candidate is accepted if more
-than half of its trials (--trials) show the violation. Trials are slow, so
+than half of its tries (--tries) show the violation. Those are slow, so
 individual operations are not removed. The result's failure rate is reported
 with a confidence interval.
 
@@ -45,7 +45,7 @@ operations that are short enough for a bug report. It becomes store/latest.
 
 For a simulated program, Rift then finds the options that the violation needs,
 and lists the functions, log lines and file calls that only failing runs have.`,
-		Example: "  rift shrink store/latest\n  rift shrink store/latest --budget 10m --trials 3",
+		Example: "  rift shrink store/latest\n  rift shrink store/latest --budget 10m --tries 3",
 		Args:    command.OneRun,
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.budgetGiven = c.Flags().Changed("budget"); !c.Flags().Changed("seeds") {
@@ -57,9 +57,10 @@ and lists the functions, log lines and file calls that only failing runs have.`,
 	f := c.Flags()
 	f.DurationVar(&o.Budget, "budget", time.Minute, "stop after this long and keep the smallest run so far (default: 10m, or 1m for WebAssembly nodes)")
 	command.HideDefault(c, "budget")
-	f.IntVar(&o.Trials, "trials", shrinker.DefaultTrials, "the most runs per candidate; on real nodes, more than half must show the violation")
-	f.IntVar(&o.seeds, "seeds", 0, "for a simulated run, another name for --trials")
+	f.IntVar(&o.Trials, "tries", shrinker.DefaultTrials, "the most tries per candidate; on real nodes, more than half must show the violation")
+	f.IntVar(&o.seeds, "seeds", 0, "for a simulated run, another name for --tries")
 	f.IntVar(&o.Failure, "failure", 1, "which failure to shrink, if the run's report lists several")
+	command.Alias(c, "trials", "tries")
 	o.repeatFlags.add(c)
 	command.HostsFlag(c, &a.Hosts)
 	command.NamespaceFlags(c, &a.Namespace)
@@ -75,7 +76,7 @@ func (o shrinkFlags) check() error {
 	case o.Failure < 1:
 		return usage.Errorf("invalid --failure %d: must be at least 1", o.Failure)
 	case o.Trials < 1:
-		return usage.Errorf("invalid --trials %d: must be at least 1", o.Trials)
+		return usage.Errorf("invalid --tries %d: must be at least 1", o.Trials)
 	}
 	return nil
 }

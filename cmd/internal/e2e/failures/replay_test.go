@@ -121,7 +121,7 @@ func TestNothingToShrink(t *testing.T) {
 	}
 	for command, mention := range map[string]string{
 		"shrink": "has no violation", "adopt": "this one ran on local", "shrink --seeds 0": "--seeds", "shrink --budget 0s": "--budget",
-		"shrink --trials 0": "--trials", "replay --times 0": "--times", "replay --as it": "--as",
+		"shrink --trials 0": "--tries", "replay --times 0": "--times", "replay --as it": "--as",
 	} {
 		code, _, errOut := e2e.Rift(t, append(strings.Fields(command), dir)...)
 		if code != e2e.ExitUsage || !strings.Contains(errOut, mention) {
