@@ -83,7 +83,7 @@ func TestTheFirstScreenOfASoakSaysWhatHappened(t *testing.T) {
 	need.Full(t)
 	b := newBrowser(t)
 	for findings, wants := range map[int][]string{
-		0:  {"No violations found", "There is nothing to fix.", "on 3 real nodes", "Faults: crashes"},
+		0:  {"No violations found", "There is nothing to fix.", "on 3 real nodes", "Faults: kill"},
 		1:  {"1 of 2 runs violated", "page a is out of range", "rift replay run"},
 		3:  {"page a is", "page b is", "page c is"},
 		20: {"20 findings", "and 15 more"},

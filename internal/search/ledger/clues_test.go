@@ -41,7 +41,8 @@ func TestAFindingQuotesTheLineThatOnlyItsRunsHave(t *testing.T) {
 		want string
 	}{
 		"the only error":             {[]string{"!" + full}, "n1 logged “ERROR: table 1 is full”."},
-		"one of too many":            {[]string{"!" + full + reset + "cannot open it\n"}, ""},
+		"the first of a few":         {[]string{"!" + full + reset}, "n1 logged “ERROR: table 1 is full”."},
+		"one of too many":            {[]string{"!" + lists.Join(strings.Split("abcdefghi", ""), "\n", func(s string) string { return "cannot open " + s })}, ""},
 		"not an error by its level":  {[]string{"!level=info msg=\"vote failed\"\n"}, ""},
 		"a later run passes with it": {[]string{"!" + full, "ERROR: table 22 is full\n"}, ""},
 		"among routine errors": {

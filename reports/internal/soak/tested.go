@@ -58,7 +58,11 @@ func (s summary) tested() (all []statement) {
 	faults := lists.Filter(t.Columns, func(class faultclass.Class) bool {
 		return class != faultclass.None && class != faultclass.Mixed && slices.ContainsFunc(checked, func(c cell) bool { return c.Faults == class })
 	})
-	add(useful, "Faults: %s.", prose.List(lists.Map(faults, faultclass.Class.Noun)))
+	names := lists.Map(faults, faultclass.Class.Noun)
+	if kinds := lists.Filter(slices.Sorted(maps.Keys(s.Faults)), func(kind string) bool { return s.Faults[kind] }); len(kinds) <= len(names)+1 {
+		names = kinds // a class may suggest more than was injected
+	}
+	add(useful, "Faults: %s.", prose.List(names))
 	titles := lists.Map(checked, func(c cell) string { return strings.ToLower(c.Guarantee.Title()) })
 	add(minor, "Guarantees: %s.", strings.Join(lists.AddOnce(nil, titles...), "; "))
 	add(minor, "Deployments: %s.", strings.Join(s.deployments(), ", "))

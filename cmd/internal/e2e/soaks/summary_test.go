@@ -10,13 +10,15 @@ import (
 	"rift/harness/need"
 )
 
-// failingStore enters a project whose kv.yaml runs some Python statements before its nth write. It
-// returns a results directory.
-func failingStore(t *testing.T, nth, statements string) string {
+const oneNode = "program: ./kv.py\nport: 8080\nnodes: 1\n"
+
+// failingStore enters a project whose kv.yaml runs some Python statements before its nth write. nodes
+// is the start of that file. It returns a results directory.
+func failingStore(t *testing.T, nth, statements, nodes string) string {
 	t.Helper()
 	need.Program(t, "/usr/bin/python3")
 	script := `#!/usr/bin/python3 -IS
-import os, re, socketserver
+import os, re, socket, socketserver
 values, writes = {}, []
 class Handler(socketserver.StreamRequestHandler):
     def handle(self):
@@ -32,13 +34,13 @@ socketserver.ThreadingTCPServer.request_queue_size = 128
 socketserver.ThreadingTCPServer(("", 8080), Handler).serve_forever()
 `
 	return e2e.InProject(t, map[string]string{
-		"kv.py": script, "kv.yaml": "program: ./kv.py\nport: 8080\nnodes: 1\nhttp:\n  read: GET /$KEY\n  write: {put: /$KEY, body: $VALUE}\n",
+		"kv.py": script, "kv.yaml": nodes + "http:\n  read: GET /$KEY\n  write: {put: /$KEY, body: $VALUE}\n",
 	})
 }
 
 func TestAShortSummaryQuotesTheErrorOfAStore(t *testing.T) {
 	need.Full(t)
-	store := failingStore(t, "5", `values.clear(); print("ERROR: the index is corrupt", flush=True)`)
+	store := failingStore(t, "5", `values.clear(); print("ERROR: the index is corrupt", flush=True)`, oneNode)
 	out := e2e.Match(t, e2e.ExitInvalid, []string{
 		"soak", "kv.yaml", "--store", store, "--name", "night", "--seed", "1", "--jobs", "1", "--runs", "1",
 		"--workloads", "durability", "--nemesis", "none", "--disk", "host", "--run-time", "1s", "--rate", "30", "--concurrency", "1",
@@ -53,9 +55,20 @@ func TestAShortSummaryQuotesTheErrorOfAStore(t *testing.T) {
 
 func TestTheCheckOfAClientQuotesACrash(t *testing.T) {
 	need.Full(t)
-	failingStore(t, "2", `print("panic: no room for \x1b[31m", flush=True); os.abort()`)
+	failingStore(t, "2", `print("panic: no room for \x1b[31m", flush=True); os.abort()`, oneNode)
 	out := e2e.Match(t, e2e.ExitInvalid, []string{"client", "kv.yaml", "--check", "--cluster", "sim"}, `n1 exited`, `panic: no room`)
 	if regexp.MustCompile("not supported|`fail:`|\x1b").MatchString(out) {
 		t.Errorf("the crash is taken for something else, or steers the terminal:\n%q", out)
 	}
+}
+
+func TestAValidSoakNamesARequestThatTheS3ServiceRefused(t *testing.T) {
+	need.Full(t)
+	const request = `s3 = socket.create_connection(os.environ["AWS_ENDPOINT_URL"][7:].split(":")); ` +
+		`s3.sendall(b"GET /data/snapshot?legal-hold HTTP/1.1\r\nHost: s3\r\n\r\n"); s3.recv(1)`
+	store := failingStore(t, "1", request, "roles:\n  s3: {service: s3, buckets: [data]}\n  db: {program: ./kv.py, port: 8080, nodes: 1}\n")
+	e2e.Match(t, e2e.ExitValid, []string{
+		"soak", "kv.yaml", "--store", store, "--seed", "1", "--jobs", "1", "--runs", "1",
+		"--workloads", "register", "--nemesis", "none", "--run-time", "2s", "--rate", "100", "--concurrency", "2",
+	}, `refused these requests as unsupported.*legal-hold`)
 }

@@ -3,6 +3,7 @@ package finding
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,14 +30,16 @@ type Line struct {
 }
 
 // Lines returns the kinds of line that a run's nodes logged, or nil if it has no logs. If the run
-// has violations, it returns the lines before them: errors first, and then the most recent.
+// has violations, it returns those that are new between the start of its main phase and the
+// violations. Errors come first, and among equals the earliest, which is nearest to the cause.
 func Lines(run *history.Run, report checker.Report) []Line {
 	const mostKinds, width = 2000, 200
 	if len(run.Logs) == 0 || run.Test.Exec != nil {
 		return nil
 	}
-	until := time.Duration(history.Never)
+	from, until := time.Duration(math.MinInt64), time.Duration(history.Never)
 	if seen := distinct(report); report.Verdict == checker.Invalid && len(seen) > 0 {
+		from = lists.First(run.Phases, func(p history.Phase) bool { return p.Name == history.MainPhase }).Start
 		until = slices.Max(lists.Map(seen, func(s sighting) time.Duration { return seenAt(run, s.anomaly) }))
 	}
 	all, first, read := []Line{}, make(map[string]time.Duration), make(map[string]bool)
@@ -51,14 +54,17 @@ func Lines(run *history.Run, report checker.Report) []Line {
 			if _, known := first[kind]; known || kind == "" {
 				continue
 			}
+			if first[kind] = l.At; l.Timed && l.At < from {
+				continue
+			}
 			line := Line{Kind: kind}
-			if first[kind] = l.At; report.Verdict == checker.Invalid {
+			if report.Verdict == checker.Invalid {
 				line.Node, line.Text = log.Node, prose.Clip(strings.TrimSpace(logline.TrimTimestamp(l.Text)), width)
 			}
 			all = append(all, line)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Line) int { return cmp.Or(a.calm()-b.calm(), cmp.Compare(first[b.Kind], first[a.Kind])) })
+	slices.SortStableFunc(all, func(a, b Line) int { return cmp.Or(a.calm()-b.calm(), cmp.Compare(first[a.Kind], first[b.Kind])) })
 	return all
 }
 
@@ -111,7 +117,7 @@ func (l Logs) Telltales() []string {
 // Clue quotes the line that best sets the runs of one finding apart, or returns "". Most of the
 // runs must have it. Unless it is an error, that must also be unlikely to be chance.
 func (l Logs) Clue() string {
-	const maxChance, fewErrors = 0.01, 2
+	const maxChance, fewErrors = 0.01, 8
 	counts, runs := l.counts(), len(l.Failing)
 	var best []Line
 	for _, line := range slices.Concat(l.Failing...) {
