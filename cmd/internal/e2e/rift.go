@@ -84,6 +84,16 @@ func Match(t *testing.T, want int, args []string, patterns ...string) string {
 	return out
 }
 
+// Details returns what rift report prints for the soak whose summary is in some output.
+func Details(t *testing.T, out string) string {
+	t.Helper()
+	m := regexp.MustCompile(`(?m)^details (.*)/soak.html$`).FindStringSubmatch(out)
+	if m == nil {
+		t.Fatalf("there is no summary of a soak in\n%s", out)
+	}
+	return Expect(t, ExitValid, "", "report", m[1])
+}
+
 // InOrder checks that some patterns match a text one after another.
 func InOrder(t *testing.T, text string, patterns ...string) {
 	t.Helper()

@@ -77,6 +77,8 @@ func (s *Soak) cluesOf(g Group) []string {
 	if source != "" && f.Inherited {
 		source += " Those lines are from an earlier build."
 	}
-	source = cmp.Or(source, f.Cause.String())
+	if source = cmp.Or(source, f.Cause.String()); f.IsTest() && f.Minimal { // that says what a flaky test needs
+		logged, source = source, g.Basis
+	}
 	return lists.Filter([]string{logged, source}, func(clue string) bool { return clue != "" })
 }

@@ -39,7 +39,7 @@ const (
 // reach says what the runs have tested and what they have not, and what to change.
 func (s summary) reach() []string {
 	if s.Command != nil {
-		return slices.Concat(s.Leaks, s.repeats())
+		return s.repeats()
 	}
 	if len(s.Behaviours) == 0 && (!s.IsSearch() || s.Counts.Ended() == 0) {
 		return nil

@@ -47,6 +47,9 @@ func (s summary) tested() (all []statement) {
 		}
 	}
 	add(essential, "%s", s.runs())
+	if s.State == ledger.Failed {
+		add(essential, "%s", "It gave up after repeated errors.")
+	}
 	if n := s.Counts.Unknown; n > 0 && s.Gate() == checker.Valid {
 		add(useful, "%s.", plural.Count(n, "run")+" proved nothing either way")
 	}
@@ -85,6 +88,9 @@ func (s summary) tested() (all []statement) {
 		for _, sentence := range s.Command.Untested {
 			add(important, "%s", sentence)
 		}
+	}
+	for _, leak := range s.Leaks {
+		add(useful, "%s", leak)
 	}
 	return all
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/checker"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/lists"
 	"rift/internal/prose"
@@ -77,7 +78,11 @@ func (s *screen) write(w io.Writer) error {
 	for _, one := range s.Tested {
 		s.line(one.rank, "  ", one.Text)
 	}
-	limit := baseWords + cardWords*lists.Count(s.Cards(), func(c card) bool { return c.Run.Number > 0 })
+	cards := lists.Count(s.Cards(), func(c card) bool { return c.Run.Number > 0 })
+	if s.Verdict != checker.Valid { // its reason may be as long as a card
+		cards = max(1, cards)
+	}
+	limit := baseWords + cardWords*cards
 	if s.full {
 		s.add(essential, s.details)
 		limit = math.MaxInt
@@ -114,21 +119,21 @@ func fit(pieces []piece, words int) (kept []piece) {
 }
 
 func (s *screen) card(c card) {
-	const indent, maxOutput = "    ", 6
+	const indent, ends = "    ", 3
 	output := c.Output
 	if s.full && len(c.Story) > 0 {
 		s.add(essential, func(p *render.Printer) { p.Steps(len(indent), c.Story) })
 	} else {
 		s.line(essential, indent, c.Sentence)
 	}
-	if !s.full {
-		output = output[max(0, len(output)-maxOutput):]
+	if n := len(output); !s.full && n > 2*ends+1 { // some runtimes print the error first, and others last
+		output = slices.Concat(output[:ends], []string{"[…]"}, output[n-ends:])
 	}
 	for _, line := range output {
 		s.line(important, indent+"| ", line)
 	}
 	for i, clue := range c.Clues {
-		if !s.full || !slices.Contains(c.Story, clue) {
+		if !s.full || !slices.Contains(c.Story, clue) && clue != c.Basis {
 			s.line(min(rank(i), important), indent+"Clue: ", clue)
 		}
 	}

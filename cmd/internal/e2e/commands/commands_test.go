@@ -116,7 +116,8 @@ func TestCrashStatesOfATool(t *testing.T) {
 	store := e2e.InProject(t, map[string]string{"keep": buildKeep(t), "safe": buildKeep(t, "-DSAFE"), "careless": buildKeep(t, "-DSAFE", "-DCARELESS")})
 	const check = `read -r acknowledged || exit 0; test "$(cat value)" = "$acknowledged" || { echo lost it; exit 1; }`
 	out := e2e.Match(t, e2e.ExitInvalid, soakOf(store, "--runs", "5", "--check", check, "--", "./keep", "blue"),
-		`bug-\w+ Failed check after a power failure \(value\): lost it`, `rename value.new to value \(lost\)`, `had printed was "blue"`, `\(1 finding\)`)
+		`bug-\w+ Failed check after a power failure \(value\): lost it`, `\(1 finding\)`)
+	e2e.InOrder(t, e2e.Details(t, out), `had printed was "blue"`, `rename value.new to value \(lost\)`)
 	checkSchemas(store)
 	dir := exampleOf(t, out, "Failed check")
 	e2e.Match(t, e2e.ExitInvalid, []string{"replay", "--store", store, dir}, `byte-identical; reproduced`)
@@ -129,8 +130,9 @@ func TestTheCheckIsCrashedToo(t *testing.T) {
 	need.Full(t)
 	store := e2e.InProject(t, map[string]string{"data": "old\n", "journal": "new\n"})
 	const check = `test -e journal && test ! -s data && read -r line <journal && rm journal && echo $line >data; test -s data`
-	e2e.Match(t, e2e.ExitInvalid, soakOf(store, "--check", check, "--", "sh", "-c", ": >data; echo new >data && rm journal"),
-		`Failed check after a crash and a crash during recovery|Failed check after a crash \(before`, `the check was killed before writing to "data"`)
+	out := e2e.Match(t, e2e.ExitInvalid, soakOf(store, "--check", check, "--", "sh", "-c", ": >data; echo new >data && rm journal"),
+		`Failed check after a crash and a crash during recovery|Failed check after a crash \(before`)
+	e2e.InOrder(t, e2e.Details(t, out), `the check was killed before writing to "data"`)
 }
 
 func TestASoakTellsTheTestsOfASuiteApart(t *testing.T) {

@@ -34,7 +34,7 @@ func TestASuiteIsValidOnlyOnEvidence(t *testing.T) {
 		"a refused call":            {"echo 1..2\n" + refusedTest + "echo ok 2; exit $code", "1", e2e.ExitValid, "refused fails only in the simulation: it refused unshare"},
 		"a crash beside it":         {"echo 1..2\n" + refusedTest + "echo ok 2; kill -SEGV $$", "1", e2e.ExitInvalid, "SIGSEGV"},
 		"tests behind it":           {"echo 1..3; echo ok 2\n" + refusedTest + "[ $code ] && echo 'Bail out!' && exit 1; echo ok 3", "1", e2e.ExitUnknown, "before it had run all its tests"},
-		"a failure without a cause": {"echo 1..2; echo ok 1; test -d /rift && printf 'not '; echo ok 2 - odd", "1", e2e.ExitUnknown, "odd failed in a trial, and nothing explains that"},
+		"a failure without a cause": {"echo 1..2; echo ok 1; test -d /rift && printf 'not '; echo ok 2 - odd", "1", e2e.ExitUnknown, "odd failed while Rift was listing the tests or shrinking a failure, and nothing explains that"},
 		"a cached result":           {`printf 'ok  \tdemo\t(cached)\n'`, "1", e2e.ExitUnknown, "from its cache"},
 		"an early exit":             {"echo 1..2; echo ok 1; " + coin + " || echo ok 2", "8", e2e.ExitUnknown, "before it had run all its tests"},
 	} {

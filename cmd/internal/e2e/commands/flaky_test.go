@@ -22,7 +22,7 @@ var allRaces = flag.Bool("all-races", false, "let TestTextbookRaces try all of t
 var textbookRaces = strings.Fields(`lock_order check_then_act lost_update lost_signal lazy_init early_publication
 	changed_during_iteration wait_without_loop use_after_close torn_pair`)
 
-// untilFailure soaks a command until it has failed, and returns the output, in which that failure
+// untilFailure soaks a command until it has failed, and returns its details, in which that failure
 // has been shrunk.
 func untilFailure(t *testing.T, store string, command ...string) (out string) {
 	t.Helper()
@@ -30,7 +30,7 @@ func untilFailure(t *testing.T, store string, command ...string) (out string) {
 	for runs := step; runs <= most; runs += max(step, runs/2) {
 		var code int
 		if code, out, _ = e2e.Rift(t, append(soakOf(store, "--resume", "--name", "race", "--runs", strconv.Itoa(runs), "--"), command...)...); code == e2e.ExitInvalid {
-			return out
+			return e2e.Details(t, out)
 		}
 	}
 	t.Fatalf("%q has not failed:\n%s", command, out)

@@ -188,7 +188,7 @@ func TestASlowTestLeavesTimeForTheOthers(t *testing.T) {
 		"b/b_test.go": goTests("func TestOff(t *testing.T) { (*testing.T).SkipNow(t) }" + bulk),
 	})
 	e2e.Match(t, e2e.ExitUnknown, soakOf(store, "--runs", "1", "--time", "1m", "--", "go", "test", "./..."),
-		"TestBulk in demo/a is left out", "1 valid", "no result for TestBulk in demo/a.* TestBulk in demo/b")
+		"TestBulk in demo/a is left out", "No violations found in 1 run", "no result for TestBulk in demo/a.* TestBulk in demo/b")
 }
 
 func TestATestWithTheSameNameIsAnotherTest(t *testing.T) {

@@ -37,10 +37,11 @@ func TestASoakFindsAnIncompatibleUpgrade(t *testing.T) {
 	need.Full(t)
 	p := versionedProject(t, localVersions)
 	soak := strings.Fields("soak kv.yaml --cluster sim --upgrade-from old --workloads durability --seed 1 --runs 1 --run-time 3s --rate 200")
-	if code, out := p.rift(soak...); code == e2e.ExitInvalid || !strings.Contains(out, "1 run: 1 valid") || !strings.Contains(out, "upgrade") {
+	if code, out := p.rift(soak...); code == e2e.ExitInvalid || !strings.Contains(out, "run 1    valid") || !strings.Contains(out, "upgrade") {
 		t.Fatalf("a compatible build: exit %d\n%s", code, out)
 	}
-	p.expect(e2e.ExitInvalid, "upgraded n1", append(soak, "--bin", "./forgetful")...)
+	p.expect(e2e.ExitInvalid, "Findings", append(soak, "--bin", "./forgetful", "--name", "bad")...)
+	p.expect(e2e.ExitValid, "upgraded n1", "report", "store/bad")
 }
 
 func TestAnUpgradeReplaysWithoutItsPrograms(t *testing.T) {

@@ -40,7 +40,7 @@ func TestACorrectStoreRecoversFromAllCrashStates(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	out, record := enumerateStore(t, "header", "none", func(s *reports.Soak) bool { return s.Counts.Valid < len(s.Runs) })
-	if record.Counts.Valid < len(record.Runs) || !strings.Contains(out, "The store recovered from all") {
+	if record.Counts.Valid < len(record.Runs) || !strings.Contains(e2e.Details(t, out), "The store recovered from all") {
 		t.Error(out)
 	}
 }

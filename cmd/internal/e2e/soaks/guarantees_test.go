@@ -50,7 +50,7 @@ func TestAStoreThatPromisesLessHasAGreenNightWithTheSameTable(t *testing.T) {
 		return out, record
 	}
 	out, _ := night("first", e2e.ExitInvalid)
-	pastePromise(t, out, file)
+	pastePromise(t, e2e.Details(t, out), file)
 	out, record := night("second", e2e.ExitValid)
 	if retry := record.Runs[1]; !retry.Retry.Promised || !slices.Equal(retry.Faults, []string{"kill"}) {
 		t.Errorf("the run was not repeated with kills:\n%s", out)
@@ -77,7 +77,7 @@ func TestACommandCanLeaveOutAClassOfFaults(t *testing.T) {
 		return out
 	}
 	night(e2e.ExitValid, "held held untested untested", "--nemesis", "kill")
-	pastePromise(t, night(e2e.ExitInvalid, "held held violated held"), file)
+	pastePromise(t, e2e.Details(t, night(e2e.ExitInvalid, "held held violated held")), file)
 	night(e2e.ExitValid, "held held untested held")
 }
 

@@ -59,7 +59,7 @@ func TestAResumedSoakFindsAPlantedBug(t *testing.T) {
 			t.Errorf("run %d, %s: thinned %t", r.Number, r.Outcome, r.Thinned)
 		}
 	}
-	if len(record.Behaviours) == 0 || !strings.Contains(out, "The store showed") {
+	if len(record.Behaviours) == 0 || !strings.Contains(e2e.Details(t, out), "The store showed") {
 		t.Errorf("it has no behaviours:\n%s", out)
 	}
 	found := record.Failures[0]
