@@ -47,6 +47,10 @@ func (s summary) tested() (all []statement) {
 		}
 	}
 	add(essential, "%s", s.runs())
+	if m := s.Merged; m != nil {
+		add(useful, "It was %s.", m.String())
+		add(essential, "Parts: %s.", strings.Join(m.Notes, "; "))
+	}
 	if s.State == ledger.Failed {
 		add(essential, "%s", "It gave up after repeated errors.")
 	}

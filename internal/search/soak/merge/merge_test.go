@@ -178,14 +178,14 @@ func TestSoak(t *testing.T) {
 	t.Chdir(t.TempDir())
 	soaked("a", "1/3", reports.SoakDone, valid, valid)
 	soaked("b", "2/3", reports.SoakRunning, valid, "")
-	contains(t, merged(t, checker.Unknown, "."), "3 runs: 3 valid", "missing: part 3", "part 2, running or killed after 1 run")
+	contains(t, merged(t, checker.Unknown, "."), "No violations found in 3 runs", "missing: part 3", "part 2, running or killed after 1 run")
 	contains(t, string(must(os.ReadFile("store/n/soak.xml"))), `errors="1"`)
 
 	// On real nodes, a run may fail only once. No duplicate may hide that.
 	soaked("c", "2/3", reports.SoakDone, invalid, valid)
 	soaked("d", "3/3", reports.SoakDone, valid, invalid)
 	soaked("e", "3/3", reports.SoakDone, valid, valid)
-	contains(t, merged(t, checker.Invalid, "."), "6 runs: 4 valid, 2 invalid", "merged from 3 parts", "replay store/n/c2")
+	contains(t, merged(t, checker.Invalid, "."), "2 of 6 runs violated", "merged from 3 parts", "replay store/n/c2")
 	got := must(reports.ReadSoak("store/n"))
 	if f := got.Failures; len(f) != 1 || f[0].What != "lost" || !reflect.DeepEqual(f[0].Runs, []int{2, 6}) || !got.Assertions["rare"] {
 		t.Errorf("got the failures %v and the assertions %v", got.Failures, got.Assertions)
@@ -224,5 +224,5 @@ func TestTheJournalOfAnEarlierReleaseIsMerged(t *testing.T) {
 {"Seed":6,"Verdict":"unknown","Broke":["simulation: hung"],"Reason":"it did not finish"}
 {"Seed":7,"Verdict":"valid"}
 `)
-	contains(t, merged(t, checker.Unknown, "old"), "3 runs: 2 valid, 1 could not run", "could not run: seed 6", "1 seed did not run to the end")
+	contains(t, merged(t, checker.Unknown, "old"), "3 runs: 2 valid, 1 could not run", "Seed 6: could not run", "1 seed did not run to the end")
 }
