@@ -84,8 +84,8 @@ func ReadSoak(dir string) (*Soak, error) { return ledger.Read(dir) }
 // WriteSoak saves a soak's record in dir, followed by its HTML, JUnit and Markdown summaries.
 func WriteSoak(dir string, s *Soak) error { return soak.Write(dir, s) }
 
-// WriteSoakSummary writes a short summary of the soak in dir for a terminal: whether it passed, what
-// broke, and what was tested.
+// WriteSoakSummary writes a short summary of the soak in dir for a terminal: whether it passed,
+// what broke, and what was tested.
 func WriteSoakSummary(w io.Writer, dir string, s *Soak) error { return soak.WriteSummary(w, dir, s) }
 
 // WriteSoakText is like [WriteSoakSummary], but adds the story of each finding, the table of

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"rift/checker"
+	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
@@ -38,6 +40,7 @@ func wordy(findings int) *Soak {
 		f := &r.Failures[0]
 		f.Story, f.Exit, f.Source, f.Output = []string{long, long}, long, long, strings.Fields(long)
 		r.Entered = []string{"function1"}
+		s.Runs = append(s.Runs, SoakRun{Number: len(s.Runs) + 1, Outcome: OutcomeUnknown, Misbehaviour: finding.Parse("node-logs (unexpected-exit)", long, nil)})
 	}
 	s.Sum()
 	return s
@@ -116,5 +119,21 @@ func TestAGateSaysWhatItTestedAndHasNoTable(t *testing.T) {
 		if text := rendered(t, format, s); regexp.MustCompile(`not finished|fully tested|longer|\d/\d+ `).MatchString(text) {
 			t.Errorf("%s speaks of unfinished checklists:\n%s", format, text)
 		}
+	}
+}
+
+func TestTheReportOfAShrunkRunLeadsWithItsOwnFailure(t *testing.T) {
+	run, rep := small["invalid"].run()
+	run.Dir = t.TempDir()
+	const diverged = "n2 and n3 hold different data."
+	rep.Results = append(rep.Results, checker.Result{
+		Checker: "convergence", Category: verdict.Replicas, Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Kind: "divergence", Summary: diverged}},
+	})
+	symptom := Symptom{Violation: history.Violation{Checker: "convergence", Anomaly: "divergence"}}
+	if err := RecordShrinking(Shrinking{Symptom: symptom, From: run, To: run, Report: rep, Minimal: true}); err != nil {
+		t.Fatal(err)
+	}
+	if headline := regexp.MustCompile(`class="reason">([^<]*)`).FindSubmatch(written(t, HTML, run, rep)); string(headline[1]) != diverged {
+		t.Errorf("the headline is %s", headline[1])
 	}
 }

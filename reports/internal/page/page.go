@@ -87,11 +87,12 @@ type Data struct {
 // New builds the report of a run.
 func New(run *history.Run, rep checker.Report) Page {
 	ops, err := run.History.Operations()
-	failed := failures(run, rep)
-	if f, ok := lists.Find(failed, func(f failure) bool { return f.Example.Shrunk == finding.Itself }); ok && f.Number > 1 {
-		rep.Reason = f.Last() // the run was shrunk for this failure, so the others are by-products
+	found, failed := headlined(anomalies(rep.Results), rep.Reason), failures(run, rep)
+	own, shrunk := lists.Find(failed, func(f failure) bool { return f.Example.Shrunk == finding.Itself })
+	if shrunk && len(found) > 0 && found[0].Kind != own.Example.Anomaly {
+		rep.Reason = own.Last() // the run was shrunk for this failure, so the others are by-products
+		found = headlined(found, rep.Reason)
 	}
-	found := headlined(anomalies(rep.Results), rep.Reason)
 	list := fault.List(run)
 	p := Page{
 		Name: run.Test.Name, Store: storeText(run.Test),

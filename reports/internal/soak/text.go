@@ -15,8 +15,8 @@ import (
 	"rift/reports/internal/render"
 )
 
-// How many words a terminal's summary may have if nothing broke, and how many more for each card. That
-// leaves some for the lines with which a soak begins.
+// How many words a terminal's summary may have if nothing broke, and how many more for each card.
+// That leaves some for the lines with which a soak begins.
 const baseWords, cardWords = 70, 120
 
 // maxCards is how many cards of a section a terminal's summary shows with more than their titles.
@@ -53,7 +53,7 @@ func (s *screen) add(r rank, print func(*render.Printer)) {
 
 // line adds a line, unless its text is empty or the verdict has it.
 func (s *screen) line(r rank, prefix, text string) {
-	const width = 320
+	const width = 280
 	if strings.Contains(s.Reason, text) {
 		return
 	}
@@ -69,7 +69,7 @@ func (s *screen) write(w io.Writer) error {
 	for _, one := range s.Sections {
 		s.add(essential, func(p *render.Printer) { p.Heading(one.Head) })
 		for i, c := range one.Cards {
-			if s.add(essential, func(p *render.Printer) { p.Line("  %s", p.Style("1", c.Name())) }); s.full || i < maxCards {
+			if s.add(essential, func(p *render.Printer) { p.Line("  %s", p.Style("1", c.Name())) }); s.full || i < maxCards && s.opens(c) {
 				s.card(c)
 			}
 		}
@@ -78,7 +78,7 @@ func (s *screen) write(w io.Writer) error {
 	for _, one := range s.Tested {
 		s.line(one.rank, "  ", one.Text)
 	}
-	cards := lists.Count(s.Cards(), func(c card) bool { return c.Run.Number > 0 })
+	cards := lists.Count(s.Cards(), func(c card) bool { return c.Run.Number > 0 && s.opens(c) })
 	if s.Verdict != checker.Valid { // its reason may be as long as a card
 		cards = max(1, cards)
 	}
@@ -93,6 +93,12 @@ func (s *screen) write(w io.Writer) error {
 		one.print(p)
 	}
 	return p.Err
+}
+
+// opens reports whether a short summary has more than a card's title. Beside a violation that fails
+// the soak, runs without a verdict can wait.
+func (s *screen) opens(c card) bool {
+	return c.Entry > 0 || c.Run.Number == 0 || s.Gate() != checker.Invalid
 }
 
 // fit returns the essential pieces, and the most important others that fit into a number of words.

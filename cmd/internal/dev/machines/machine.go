@@ -32,8 +32,8 @@ type machine struct {
 	folder string
 }
 
-// newMachine returns a machine with a tag. If this program is killed, `rift cleanup` removes the rest
-// by that tag.
+// newMachine returns a machine with a tag. If this program is killed, `rift cleanup` removes the
+// rest by that tag.
 func newMachine() (*machine, error) {
 	owner, err := harness.Claim()
 	if err != nil {

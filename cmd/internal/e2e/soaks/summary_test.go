@@ -12,8 +12,8 @@ import (
 
 const oneNode = "program: ./kv.py\nport: 8080\nnodes: 1\n"
 
-// failingStore enters a project whose kv.yaml runs some Python statements before its nth write. nodes
-// is the start of that file. It returns a results directory.
+// failingStore enters a project whose kv.yaml begins with nodes, and whose store runs some Python
+// statements before its nth write. It returns a results directory.
 func failingStore(t *testing.T, nth, statements, nodes string) string {
 	t.Helper()
 	need.Program(t, "/usr/bin/python3")
