@@ -54,7 +54,7 @@ func (n NodeLogs) ownExits() (all []ownExit) {
 		}
 	}
 	for _, r := range n.restarted() {
-		earlier := slices.DeleteFunc(n.exitsOf(r.Node), func(e history.NodeExit) bool { return e.Time > r.Time })
+		earlier := slices.DeleteFunc(n.exitsOf(r.Node), func(e history.NodeExit) bool { return e.Time >= r.Time }) // a fault may kill it again at once
 		if len(earlier) > 0 {
 			add(earlier[len(earlier)-1], r.NoOOMKill)
 			continue

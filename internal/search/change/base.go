@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"rift/checker"
 	"rift/harness/history"
 	"rift/harness/sim"
 	"rift/internal/base/lists"
@@ -17,6 +16,7 @@ import (
 	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
+	"rift/nemesis"
 )
 
 // Builds are those that a soak of a store runs.
@@ -57,7 +57,6 @@ var origins = map[tally.Answer]finding.Origin{
 type comparison struct {
 	*tries
 	Builds
-	forms    forms
 	pool     *trial.Pool
 	original history.Test
 	save     func(finding.Baseline)
@@ -70,34 +69,31 @@ type comparison struct {
 // If the base has the failure too, milder lists tests that may show a new bug behind the old one.
 // The error is that of the context.
 func (b Builds) Compare(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Failure, save func(finding.Baseline)) (result finding.Baseline, milder []history.Test, err error) {
-	c := comparison{Builds: b, forms: formsOf(run), pool: p, original: run.Test, save: save}
+	c := comparison{Builds: b, pool: p, original: run.Test, save: save}
 	c.original.Brief.Known = nil
 	pattern, err := replay.Pattern(run)
 	if err == nil {
 		c.tries, err = newTries(p, pattern, f)
 	}
-	identical := false
 	if err == nil {
-		result, identical, err = c.compare(ctx, run)
+		result, err = c.compare(ctx, run)
 	}
 	if err != nil {
 		result = finding.Baseline{Origin: finding.OriginUnknown, Obstacle: fmt.Sprintf("It could not be tried on both builds: %v.", err)}
 	} else if result.Excuses() {
-		milder = b.milder(pattern, len(run.Holds) > 0, identical)
+		milder = b.milder(pattern, len(run.Holds) > 0)
 	}
 	result.Final = f.Baseline.Origin != "" || result.Origin != finding.OriginUnknown
 	result.Cost = f.Baseline.Cost + history.Duration(p.Spent())
 	return result, milder, ctx.Err()
 }
 
-// compare also reports whether the base has the very same anomaly with the same seed.
-func (c *comparison) compare(ctx context.Context, run *history.Run) (result finding.Baseline, identical bool, err error) {
+func (c *comparison) compare(ctx context.Context, run *history.Run) (result finding.Baseline, err error) {
 	f := c.failure
 	same, fails, err := c.onBase(ctx, c.pool, c.original, f.Want())
 	switch {
 	case fails:
-		identical = slices.ContainsFunc(finding.Anomalies(same.Report, f.Symptom), func(a checker.Anomaly) bool { return slices.Contains(f.Story, a.Summary) })
-		return finding.Baseline{Origin: finding.AlreadyPresent}, identical, nil
+		return finding.Baseline{Origin: finding.AlreadyPresent}, nil
 	case err != nil && run.Test.NamesHolds(): // the base may lack the function
 		c.anywhere, err = true, nil
 	case err == nil && usesOtherFiles(run, same.Run):
@@ -109,15 +105,15 @@ func (c *comparison) compare(ctx context.Context, run *history.Run) (result find
 		result, err = c.measure(ctx, f.Baseline)
 	}
 	if err != nil || !result.Blames() || c.held() == nil {
-		return result, false, err
+		return result, err
 	}
 	// The change may only have moved an old race into another function.
-	c.anywhere, c.forms, c.save = true, formsOf(run), func(finding.Baseline) {}
+	c.anywhere, c.save = true, func(finding.Baseline) {}
 	elsewhere, err := c.measure(ctx, finding.Baseline{})
 	if elsewhere.Excuses() {
 		result.Origin, result.Obstacle = finding.OriginUnknown, "The base build has a race with the same symptom, but in another function."
 	}
-	return result, false, err
+	return result, err
 }
 
 // onBase runs a test on the base build, and reports whether that has a failure. The run ends at its
@@ -148,28 +144,44 @@ func usesOtherFiles(run, other *history.Run) bool {
 	})
 }
 
+// Timing implements [fix.Subject]. Every other try leaves out the time before the first fault. The
+// rest generate their faults anew if the run did, since the recorded ones may hit the wrong nodes.
+func (c *comparison) Timing(n int, onBase bool) (history.Test, error) {
+	const leadIn = history.Duration(1500 * time.Millisecond)
+	t, err := c.tries.Timing(n, onBase)
+	faults, _ := nemesis.Expand(t.Plan, t.Seed, time.Duration(t.Time)) // it has run
+	if generated := c.original; n%2 == 0 && generated.Plan == "" && len(generated.Nemesis) > 0 {
+		generated.Seed, generated.Branch = t.Seed, nil
+		t = generated
+	} else if n%2 == 1 && len(faults) > 0 && t.Ops == nil {
+		cut := max(0, slices.Min(lists.Map(faults, func(f history.PlannedFault) history.Duration { return f.At }))-leadIn)
+		t.Plan, t.Time = nemesis.Text(lists.Map(faults, func(f history.PlannedFault) history.PlannedFault { f.At -= cut; return f })), t.Time-cut
+	}
+	if onBase {
+		t = c.ForBase(t)
+	}
+	return t, err
+}
+
 // measure continues with tries on both builds until they decide, or are unlikely to.
-func (c *comparison) measure(ctx context.Context, b finding.Baseline) (finding.Baseline, error) {
-	e := fix.Experiment{Subject: c, Pool: c.pool, Build: c.Base, Control: &c.Own, Earlier: fix.Counts{Build: b.Base, Control: b.Own}}
-	const clearly = 4
-	final, before, began := b.Origin != "", b, c.pool.Spent()
-	err := e.Run(ctx, finalTries, func(n fix.Counts) bool {
-		b = finding.Baseline{Origin: origins[tally.OfBase(n.Build, n.Control)], Own: n.Control, Base: n.Build, Cost: before.Cost + history.Duration(c.pool.Spent())}
-		ran, counted := n.Build.All()-before.Base.All(), n.Build.Tries-before.Base.Tries
+func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b finding.Baseline, err error) {
+	e := fix.Experiment{Subject: c, Pool: c.pool, Build: c.Base, Control: &c.Own, Earlier: fix.Counts{OfBuild: before.Base, OfControl: before.Own}}
+	began := c.pool.Spent()
+	err = e.Run(ctx, finalTries, func() bool {
+		b = finding.Baseline{Origin: origins[tally.OfBase(e.OfBuild, e.OfControl)], Own: e.OfControl, Base: e.OfBuild, Cost: before.Cost + history.Duration(c.pool.Spent())}
+		ran, counted := b.Base.All()-before.Base.All(), b.Base.Tries-before.Base.Tries
 		if b.Origin != finding.OriginUnknown {
 			return true
+		} else if ran > 2*counted {
+			b.Obstacle = e.WhySkipped("the base build")
 		}
-		if ran > 2*counted {
-			b.Obstacle = n.WhySkipped("the base build")
+		switch c.save(b); {
+		case before.Origin == "":
+			return c.pool.Spent()-began >= firstCost || ran >= triesPerFailure*(1+b.Own.Failed)
+		case b.Own.Failed >= 4*(1+b.Base.Failed): // the answer is near
+			return time.Duration(b.Cost) >= 2*finalCost
 		}
-		if c.save(b); final {
-			limit := finalCost
-			if b.Own.Failed >= clearly*(1+b.Base.Failed) { // the answer is near
-				limit *= 2
-			}
-			return time.Duration(b.Cost) >= limit || ran >= 2*triesPerFailure+3*counted
-		}
-		return c.pool.Spent()-began >= firstCost || ran >= triesPerFailure*(1+b.Own.Failed)
+		return time.Duration(b.Cost) >= finalCost || ran >= triesPerFailure*(2+counted)
 	})
 	return b, err
 }

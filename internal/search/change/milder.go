@@ -53,12 +53,11 @@ func (b Builds) plain(t history.Test) history.Test {
 
 // milder returns the tests that may show a new bug in a run that the base fails too. Bugs that stay
 // open tend to need a race, unusual settings, large values or a disk fault, so they lack those.
-// If both builds had the very same anomaly, only the disk faults can have hidden another.
-func (b Builds) milder(pattern history.Test, held, identical bool) (all []history.Test) {
+func (b Builds) milder(pattern history.Test, held bool) (all []history.Test) {
 	if intact, differs := withoutHarmToFiles(pattern); differs {
 		all = append(all, intact)
 	}
-	if plain := b.plain(pattern); !identical && (held || !maps.Equal(plain.Options, pattern.Options)) {
+	if plain := b.plain(pattern); held || !maps.Equal(plain.Options, pattern.Options) {
 		later := plain // it has other operations anyway, so one seed may miss the bug
 		later.Seed = runspec.LaterSeed(plain, 1)
 		all = append(all, plain, later)

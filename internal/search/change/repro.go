@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -42,18 +43,11 @@ func Measure(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Fai
 		return r, err
 	}
 	t, err := newTries(p, r.Test, f)
-	if err == nil {
-		err = t.Study(ctx, run, &own)
+	if err != nil {
+		return r, err
 	}
-	if err == nil {
-		err = (&fix.Experiment{Subject: t, Pool: p, Control: &own}).Run(ctx, limit, func(c fix.Counts) bool {
-			p.Showf("the build that has failed: try %d of at most %d", c.Control.Tries+1, limit)
-			r.Rate = c.Control
-			return r.Rate.Failed >= enough || budget > 0 && p.Spent() >= budget
-		})
-	}
-	if err == nil {
-		r.Bug, _ = json.Marshal(t.Bug())                                 // it has only plain values
+	m, err := fix.Measure(ctx, p, run, t, &own, limit, func(rate tally.Tally) bool { return rate.Failed >= enough || budget > 0 && p.Spent() >= budget })
+	if r.Rate, r.Bug = m.Rate, m.Bug; err == nil {
 		_ = history.WriteJSON(filepath.Join(run.Dir, reproducerFile), r) // it only saves time
 	}
 	return r, err
@@ -93,52 +87,52 @@ func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Buil
 	if t.needsWork = need.needsWork; r.Rate.Failed == 0 { // no number of passes would prove anything
 		need.tries = few / 2
 	}
-	e := fix.Experiment{Subject: t, Pool: p, Build: &b, Earlier: fix.Counts{Control: r.Rate}}
+	e := &fix.Experiment{Subject: t, Pool: p, Build: &b, Earlier: fix.Counts{OfControl: r.Rate}}
 	e.OtherCause = func(ctx context.Context, test history.Test) bool { return t.hasOtherCause(ctx, p, test, b) }
-	done := func(c fix.Counts) bool {
-		p.Showf("try %d; so far, %d have failed", c.Build.All()+1, c.Build.Failed)
-		return need.rule(c.Build, c.Control) != tally.Undecided || c.Build.Skipped >= few+2*c.Build.Tries
+	switch _, result, err := e.TrySeed(ctx, r.Test); {
+	case result == tally.Failed: // a pass would not count, since any change may spoil the seed
+		e.Earlier.OfBuild.Add(result)
+	case err != nil && (ctx.Err() != nil || !r.Test.NamesHolds()): // or the build may lack that place
+		return Result{}, err
 	}
-	if _, _, err = e.TrySeed(ctx, r.Test); err != nil && ctx.Err() == nil && r.Test.NamesHolds() {
-		err = nil // the build may lack that place
-	}
-	if err == nil && r.Bug != nil && !done(e.Counts()) {
+	if r.Bug != nil && need.rule(e.Earlier.OfBuild, r.Rate) == tally.Undecided {
 		if err = json.Unmarshal(r.Bug, t.Bug()); err == nil {
 			_, err = t.Around(ctx, &b, nil) // it looks at how the build uses its files
 		}
+		if err != nil {
+			return Result{}, err
+		}
 	}
-	if err != nil {
-		return Result{}, err
+	done := func() bool {
+		p.Showf("try %d; so far, %d have failed", e.OfBuild.All()+1, e.OfBuild.Failed)
+		return need.rule(e.OfBuild, e.OfControl) != tally.Undecided || e.OfBuild.Skipped >= few+2*e.OfBuild.Tries
 	}
 	if err = e.Run(ctx, need.tries, done); err != nil && ctx.Err() == nil && t.held() != nil { // the build may lack the function
-		t.anywhere, e.Earlier.Control.Tries = true, rarerAnywhere*(r.Rate.Tries+2)
+		t.anywhere, e.Earlier.OfControl.Tries = true, rarerAnywhere*(r.Rate.Tries+2)
 		err = e.Run(ctx, need.tries, done)
 	}
-	c := e.Counts()
-	result := resultOf(c, r.Rate, need.rule(c.Build, c.Control))
-	if result.Failing = e.Example(tally.Failed); result.Failing == nil {
-		result.Failing = e.Example(tally.Hidden)
-	}
+	result := Result{Failing: cmp.Or(e.Example(tally.Failed), e.Example(tally.Hidden))}
+	result.Verdict, result.Reason = verdictOf(e, r.Rate, need.rule(e.OfBuild, e.OfControl))
 	return result, err
 }
 
-// resultOf words the answer of a check. before is the rate of the build that had the failure.
-func resultOf(c fix.Counts, before tally.Tally, answer tally.Answer) Result {
-	rates := fmt.Sprintf("This build fails %d of %d tries; the one with the bug failed %d of %d.", c.Build.Failed, c.Build.Tries, before.Failed, before.Tries)
+// verdictOf words the answer of a check. before is the rate of the build that had the failure.
+func verdictOf(e *fix.Experiment, before tally.Tally, answer tally.Answer) (checker.Verdict, string) {
+	rates := fmt.Sprintf("This build fails %d of %d tries; the one with the bug failed %d of %d.", e.OfBuild.Failed, e.OfBuild.Tries, before.Failed, before.Tries)
 	if before.Tries == 0 {
-		rates = fmt.Sprintf("This build fails %d of %d tries, but it is not known how often the earlier one failed.", c.Build.Failed, c.Build.Tries)
+		rates = fmt.Sprintf("This build fails %d of %d tries, but it is not known how often the earlier one failed.", e.OfBuild.Failed, e.OfBuild.Tries)
 	}
 	switch {
 	case answer == tally.Present:
-		return Result{Verdict: checker.Invalid, Reason: rates}
-	case c.Unreadable():
-		return Result{Reason: "This build's final reads fail, so it may have lost that data."}
+		return checker.Invalid, rates
+	case e.Example(tally.Unreadable) != nil:
+		return checker.Unknown, "This build's final reads fail, so it may have lost that data."
 	case answer == tally.Absent:
-		return Result{Verdict: checker.Valid, Reason: rates}
+		return checker.Valid, rates
 	case answer == tally.Rarer:
-		return Result{Reason: rates + " It may have a rarer form of the bug, or another with the same symptom."}
-	case c.Build.Skipped > c.Build.Tries:
-		return Result{Reason: c.WhySkipped("this build")}
+		return checker.Unknown, rates + " It may have a rarer form of the bug, or another with the same symptom."
+	case e.OfBuild.Skipped > e.OfBuild.Tries:
+		return checker.Unknown, e.WhySkipped("this build")
 	}
-	return Result{Reason: rates}
+	return checker.Unknown, rates
 }

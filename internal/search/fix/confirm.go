@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -47,75 +46,67 @@ func Confirm(ctx context.Context, p *trial.Pool, c Comparison) (checker.Verdict,
 	if c.Old != nil {
 		fmt.Fprintf(p.Out, "old build: %s\n", replay.Tested(c.Run))
 	}
-	t := newTest(p, c.Subject, c.Run.Test, &c.New, c.Old)
-	t.recorded, t.as = c.Run, c.As
-	own, err := c.sameSeed(ctx, t)
+	t := &test{Experiment: Experiment{Subject: c.Subject, Pool: p, Build: &c.New, Control: c.Old, strict: true, recorded: c.Run, as: c.As}}
+	own, err := c.repeat(ctx, t)
 	if ctx.Err() != nil {
 		return checker.Unknown, nil
-	} else if err != nil {
-		return checker.Unknown, err
-	}
-	if len(c.Wanted) == 0 { // there is nothing to fix
-		return own.Report.Verdict, nil
+	} else if err != nil || len(c.Wanted) == 0 { // there is nothing to fix
+		return own.Report.Verdict, err
 	}
 	record := recordOf(c.Run)
-	if c.Run.Test.Exec != nil && c.Old != nil { // its secrets may have been others when it was measured
-		record.Old = nil
-	}
-	if !t.fails(own) {
-		err = t.resume(ctx, c.Run, record.Old)
-	}
-	if err == nil && own.Run != nil {
-		err = t.noteSeed(ctx, example{Outcome: own})
-	}
-	if err == nil && !t.sameSeed {
-		err = t.compare(ctx, own.Run, c.Tries)
+	if own.result != tally.Failed {
+		if err = t.Study(ctx, c.Run, c.Old); err == nil {
+			err = t.compare(ctx, own.Run, c.Tries)
+		}
 		record.Old = t.measurement()
 	}
-	if err == nil && t.simulated() && c.Old != nil && !t.standing().violated() && !slices.Contains(t.failed, true) {
+	if err == nil && own.Run != nil && c.Old != nil && !t.violated() && t.controls == 0 {
 		err = t.checkOld(ctx)
 	}
 	if ctx.Err() != nil {
 		t.spared = "The test was interrupted."
-	} else if err != nil && !t.standing().violated() {
+	} else if err != nil && !t.violated() {
 		return checker.Unknown, err
 	}
-	result := t.result(0)
+	result := t.result(ctx, 0)
 	record.setResult(result, c, own.Run)
 	record.save(p.Err, c.Run)
-	c.print(p, t.standing(), result)
+	c.print(t, result)
 	return result.Outcome.Verdict(), nil
 }
 
 // checkOld runs the old build with the run's own seed. If it passes, it lacks something that the
 // run had, and a pass of the new build means nothing.
 func (t *test) checkOld(ctx context.Context) error {
-	made, err := t.Pool.Run(ctx, replay.Of(t.original, *t.Control))
-	if err != nil || t.fails(made) {
+	made, err := t.Pool.Run(ctx, replay.Of(t.recorded.Test, *t.Control))
+	if err != nil {
 		return err
+	}
+	if result, _ := t.Classify(made); result == tally.Failed {
+		return nil
 	}
 	if changed := native.Changed(t.recorded.Simulation.Depends, made.Run.Simulation.Depends); changed != "" {
 		t.spared = "The old build no longer fails here. These files were not saved with it, and have changed: " + changed + "."
-	} else if lacks := replay.Lacks(t.original); lacks != "" {
+	} else if lacks := replay.Lacks(t.recorded.Test); lacks != "" {
 		t.spared = "The old build no longer fails here. " + prose.Capitalize(lacks) + "."
-	} else if t.original.Version == build.Version() {
+	} else if t.recorded.Test.Version == build.Version() {
 		t.spared = "The old build no longer fails here, even with the run's seed. A secret or a private file may have changed."
 	}
 	return nil
 }
 
-// sameSeed runs the new build with the run's own seed. On real nodes, that would be a try like any
-// other, so the outcome is empty unless there is nothing to fix.
-func (c *Comparison) sameSeed(ctx context.Context, t *test) (trial.Outcome, error) {
+// repeat runs the new build with the run's own seed. On real nodes, that would be a try like any
+// other, so the result is empty unless there is nothing to fix.
+func (c *Comparison) repeat(ctx context.Context, t *test) (own try, err error) {
 	if c.Run.Test.Cluster != history.Simulated && len(c.Wanted) > 0 {
-		return trial.Outcome{}, nil
+		return own, nil
 	}
-	own, err := t.repeat(ctx, t.Build)
-	if err != nil {
-		return own, err
+	if own.Outcome, err = t.repeat(ctx, t.Build); err != nil {
+		return try{}, err
 	}
+	own.test, own.how = c.Run.Test, sameSeed(c.Run.Test)
 	shown := prose.Lead(own.Report.Reason)
-	if result, _ := t.judge(ctx, example{Outcome: own}); len(c.Wanted) > 0 && result == tally.Passed {
+	if own = t.judge(ctx, own); len(c.Wanted) > 0 && own.result == tally.Passed {
 		shown = "The violation does not occur."
 	}
 	fmt.Fprintf(t.Pool.Out, "with the same seed: %s\ndirectory %s\n", terminal.Escape(shown), own.Dir)
@@ -126,40 +117,40 @@ func (c *Comparison) sameSeed(ctx context.Context, t *test) (trial.Outcome, erro
 // the user has asked for, or 0.
 func (t *test) compare(ctx context.Context, own *history.Run, asked int) error {
 	passes, oldFailures, limit := tally.Proof, tally.Proof, cmp.Or(asked, t.Limits().Tries)
-	if t.simulated() {
+	if own != nil {
 		passes, oldFailures = simulatedTries, simulatedProof
 	}
 	if asked == 0 {
 		t.enough = oldFailures
 	}
-	return t.run(ctx, own, limit, func(s standing) bool {
-		ran := s.Build.All()
-		seen := plus(tally.Tally{}, t.failed[:min(len(t.failed), ran)]...).Failed
+	return t.run(ctx, own, limit, func() bool {
 		// Once the old build cannot give a proof, only a failure of the new one would be news.
-		noProof := t.Control == nil || s.Control.Failed+limit-ran < tally.Proof || seen == 0 && ran >= limit/giveUpShare
+		ran := len(t.tries)
+		noProof := t.Control == nil || t.OfControl.Failed+limit-ran < tally.Proof || t.controls == 0 && ran >= limit/giveUpShare
 		switch {
-		case s.with[tally.Failed] != "" || s.Build.Failed > 0:
+		case t.Example(tally.Failed) != nil:
 			return true
 		case asked > 0:
 			return false
-		case s.stuck(seen >= settled || noProof):
+		case t.stuck(t.controls >= settled || noProof):
 			return true
-		case s.violated():
-			return s.Control.Failed >= tally.Proof || noProof && ran >= alike
+		case t.violated():
+			return t.OfControl.Failed >= tally.Proof || noProof && ran >= alike
 		}
-		return s.Build.Passed() >= passes && s.Control.Failed >= oldFailures || noProof && ran >= passes
+		return t.OfBuild.Passed() >= passes && t.OfControl.Failed >= oldFailures || noProof && ran >= passes
 	})
 }
 
 // print prints the result of a comparison, after what to do next.
-func (c *Comparison) print(p *trial.Pool, n standing, result Result) {
+func (c *Comparison) print(t *test, result Result) {
+	p := t.Pool
 	suggest := func(label string, args ...string) {
 		_ = terminal.PrintCommand(p.Out, label, shell.Rift(args...)) // like the other lines
 	}
-	if n.around > 0 && !n.violated() && n.with[tally.Unreadable] == "" && !n.exhausted {
-		line := fmt.Sprintf("with other faults around the run's: The violation does not occur in %s", tries(n.around))
-		if n.untried > 0 {
-			line += fmt.Sprintf("; the limit left out at least %d more", n.untried)
+	if t.around > 0 && !t.violated() && t.Example(tally.Unreadable) == nil && !t.exhausted {
+		line := fmt.Sprintf("with other faults around the run's: The violation does not occur in %s", tries(t.around))
+		if t.untried > 0 {
+			line += fmt.Sprintf("; the limit left out at least %d more", t.untried)
 		}
 		fmt.Fprintln(p.Out, line+".")
 	}
@@ -170,10 +161,10 @@ func (c *Comparison) print(p *trial.Pool, n standing, result Result) {
 		suggest("the failing run: ", "report", result.Dir, "--format", "summary")
 	case result.Outcome == Fixed && c.Adopt != nil:
 		suggest("keep the test: ", c.Adopt...)
-	case result.Outcome != Unknown || n.untested > n.Build.Passed():
-	case n.Control.Failed > 0 && n.Control.Failed < tally.Proof:
-		fmt.Fprintf(p.Out, "at this rate, --times %d should settle it; a shrunk run may need fewer\n", 2*tally.Proof*n.Build.All()/n.Control.Failed)
-	case n.Control.Tries > 0 && n.Control.Failed == 0:
+	case result.Outcome != Unknown || t.results[tally.Untested] > t.OfBuild.Passed():
+	case t.OfControl.Failed > 0 && t.OfControl.Failed < tally.Proof:
+		fmt.Fprintf(p.Out, "at this rate, --times %d should settle it; a shrunk run may need fewer\n", 2*tally.Proof*t.OfBuild.All()/t.OfControl.Failed)
+	case t.OfControl.Tries > 0 && t.OfControl.Failed == 0:
 		suggest("a shrunk run may fail more often: ", c.Run.Test.OnHosts("shrink", c.Run.Dir)...)
 	}
 	fmt.Fprintf(p.Out, "%s  %s\n", result.Outcome.headline(), terminal.Escape(result.Reason))

@@ -18,33 +18,24 @@ const (
 	giveUpShare = 3
 )
 
-// A standing is what all stages of a test have shown so far.
-type standing struct {
-	Counts
-	stages
-}
-
 // violated reports whether the new build has had any violation.
-func (s standing) violated() bool {
-	return s.with[tally.Failed]+s.with[tally.Hidden] != "" || s.Build.Failed+s.hidden > 0
+func (t *test) violated() bool {
+	return t.Example(tally.Failed) != nil || t.Example(tally.Hidden) != nil
 }
-
-// inconclusive returns how many tries had no verdict for a reason other than what they lacked.
-func (s standing) inconclusive() int { return s.Build.Skipped - s.hidden - s.untested }
 
 // stuck reports whether so many tries have ended alike, without a pass, that more would too. A need
 // that they have all missed may still be dropped, unless it is final.
-func (s standing) stuck(final bool) bool {
-	return s.Build.All() >= alike && s.Build.Passed() == 0 && (s.misses == 0 || final && s.misses == s.untested)
+func (t *test) stuck(final bool) bool {
+	return t.OfBuild.All() >= alike && t.OfBuild.Passed() == 0 && (t.misses == 0 || final && t.misses == t.results[tally.Untested])
 }
 
-// String gives the counts: "the old build fails 31 of 60 tries, the new one 0 of 60".
-func (s standing) String() string {
-	text := fmt.Sprintf("the new build fails %d of %s", s.Build.Failed, tries(s.Build.Tries))
-	if s.Control.Tries > 0 {
-		text = fmt.Sprintf("the old build fails %d of %s, the new one %d of %d", s.Control.Failed, tries(s.Control.Tries), s.Build.Failed, s.Build.Tries)
+// rates gives the counts: "the old build fails 31 of 60 tries, the new one 0 of 60".
+func (t *test) rates() string {
+	text := fmt.Sprintf("the new build fails %d of %s", t.OfBuild.Failed, tries(t.OfBuild.Tries))
+	if t.OfControl.Tries > 0 {
+		text = fmt.Sprintf("the old build fails %d of %s, the new one %d of %d", t.OfControl.Failed, tries(t.OfControl.Tries), t.OfBuild.Failed, t.OfBuild.Tries)
 	}
-	if n := s.Build.Skipped - s.hidden; n > 0 {
+	if n := t.OfBuild.Skipped - t.results[tally.Hidden]; n > 0 {
 		text += fmt.Sprintf(" (and has no verdict in %d more)", n)
 	}
 	return text
@@ -59,55 +50,55 @@ func tries(n int) string {
 
 // decide returns the outcome of a test, and its reason. A regression case says how many tries are
 // wanted, since it has no old build. For a comparison, that is 0.
-func (s standing) decide(wanted int) (Outcome, string) {
-	passed, answer := s.Build.Passed(), tally.OfFix(s.Build, s.Control)
-	switch other := s.otherViolation(); {
-	case s.with[tally.Failed] != "":
-		return NotFixed, fmt.Sprintf("The new build fails %s.", s.with[tally.Failed])
+func (t *test) decide(wanted int) (Outcome, string) {
+	passed, answer := t.OfBuild.Passed(), tally.OfFix(t.OfBuild, t.OfControl)
+	switch other := t.otherViolation(); {
+	case t.examples[tally.Failed].how != "":
+		return NotFixed, fmt.Sprintf("The new build fails %t.", t.examples[tally.Failed].how)
 	case answer == tally.Present:
-		return NotFixed, fmt.Sprintf("With other timing, %s.", s)
+		return NotFixed, fmt.Sprintf("With other timing, %t.", t.rates())
 	case other != "" && answer != tally.Absent:
 		return OtherViolation, other
 	case other != "":
-		return FixedBut, other + " " + s.odds()
-	case s.with[tally.Unreadable] != "" || s.Unreadable():
-		return Unknown, fmt.Sprintf("The new build's final reads fail %s. It may have lost that data.", cmp.Or(s.with[tally.Unreadable], "with other timing"))
-	case s.Build.All() > 0 && (passed == 0 || 2*passed < wanted || s.inconclusive() > passed || wanted == 0 && answer != tally.Absent && s.untested > passed):
-		if 2*s.misses > s.Build.Skipped {
-			return Unknown, s.WhySkipped("the new build") + " If the change puts that work off, bring it on with an option; if it removes it, test the build with a soak."
+		return FixedBut, other + " " + t.odds()
+	case t.Example(tally.Unreadable) != nil:
+		return Unknown, fmt.Sprintf("The new build's final reads fail %t. It may have lost that data.", cmp.Or(t.examples[tally.Unreadable].how, "with other timing"))
+	case t.OfBuild.All() > 0 && (passed == 0 || 2*passed < wanted || t.results[tally.Inconclusive] > passed || wanted == 0 && answer != tally.Absent && t.results[tally.Untested] > passed):
+		if 2*t.misses > t.OfBuild.Skipped {
+			return Unknown, t.WhySkipped("the new build") + " If the change puts that work off, bring it on with an option; if it removes it, test the build with a soak."
 		}
-		return Unknown, s.WhySkipped("the new build")
-	case s.spared != "":
-		return Unknown, s.spared
-	case s.exhausted:
-		return Fixed, fmt.Sprintf("The new build passed all %s and disk errors.", plural.Count(s.around, "crash state"))
+		return Unknown, t.WhySkipped("the new build")
+	case t.spared != "":
+		return Unknown, t.spared
+	case t.exhausted:
+		return Fixed, fmt.Sprintf("The new build passed all %s and disk errors.", plural.Count(t.around, "crash state"))
 	case passed == 0:
 		return Unknown, "The test was interrupted."
-	case wanted > 0 && s.around > 0:
-		return Fixed, fmt.Sprintf("No violation with the seed, in %s with other timing, or in %d with other faults.", tries(passed), s.around)
+	case wanted > 0 && t.around > 0:
+		return Fixed, fmt.Sprintf("No violation with the seed, in %s with other timing, or in %d with other faults.", tries(passed), t.around)
 	case wanted > 0:
 		return Fixed, fmt.Sprintf("No violation with the seed, or in %s with other timing.", tries(passed))
 	case answer == tally.Absent:
-		return Fixed, s.odds()
-	case s.Control.Tries == 0:
-		return Unknown, fmt.Sprintf("With other timing, %s, which proves little without the old build.", s)
+		return Fixed, t.odds()
+	case t.OfControl.Tries == 0:
+		return Unknown, fmt.Sprintf("With other timing, %s, which proves little without the old build.", t.rates())
 	}
-	return Unknown, fmt.Sprintf("With other timing, %s. That may be chance: it takes %d failures of the old build.", s, tally.Proof)
+	return Unknown, fmt.Sprintf("With other timing, %t. That may be chance: it takes %d failures of the old build.", t.rates(), tally.Proof)
 }
 
 // otherViolation says when the new build had another violation, if it did.
-func (s standing) otherViolation() string {
+func (t *test) otherViolation() string {
 	switch {
-	case s.hidden > 0:
-		return fmt.Sprintf("The new build has another violation in %d of %s.", s.hidden, tries(s.Build.All()))
-	case s.with[tally.Hidden] != "":
-		return fmt.Sprintf("The new build has another violation %s.", s.with[tally.Hidden])
+	case t.results[tally.Hidden] > 0:
+		return fmt.Sprintf("The new build has another violation in %d of %t.", t.results[tally.Hidden], tries(t.OfBuild.All()))
+	case t.examples[tally.Hidden].how != "":
+		return fmt.Sprintf("The new build has another violation %t.", t.examples[tally.Hidden].how)
 	}
 	return ""
 }
 
 // odds says how sure the tries make it that the bug is gone.
-func (s standing) odds() string {
-	return fmt.Sprintf("With other timing, %s. The odds that this is chance are 1 in %s; with 95%% confidence, the new build fails under %.0f%% of such tries.",
-		s, plural.Thousands(1<<min(s.Control.Failed, 20)), math.Ceil(100*(1-math.Pow(0.05, 1/float64(s.Build.Passed())))))
+func (t *test) odds() string {
+	return fmt.Sprintf("With other timing, %t. The odds that this is chance are 1 in %s; with 95%% confidence, the new build fails under %.0f%% of such tries.",
+		t.rates(), plural.Thousands(1<<min(t.OfControl.Failed, 20)), math.Ceil(100*(1-math.Pow(0.05, 1/float64(t.OfBuild.Passed())))))
 }

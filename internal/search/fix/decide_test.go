@@ -46,20 +46,21 @@ func (script) Missed(run *history.Run) func() []string {
 }
 
 // compare returns a comparison once it has ended.
-func compare(t *testing.T, cluster, old, new string, jobs int) standing {
+func compare(t *testing.T, cluster, old, new string, jobs int) *test {
 	p := trial.NewPool(runner.Runner{Progress: io.Discard, Log: slog.Default()}, trial.Limits{})
 	defer p.Close()
 	p.Jobs, p.Recorded = jobs, func(one trial.Trial) (trial.Outcome, error) {
 		return trial.Outcome{Run: &history.Run{Test: one.Test}}, nil
 	}
-	test := newTest(p, script{old: old, new: new}, history.Test{Cluster: cluster}, &trial.Build{}, nil)
+	test := &test{Experiment: Experiment{Subject: script{old: old, new: new}, Pool: p, Build: &trial.Build{}, strict: true}}
+	own := map[string]*history.Run{history.Simulated: {}}[cluster]
 	if old != "" {
 		test.Control = &trial.Build{}
 	}
-	if err := test.compare(t.Context(), nil, 0); err != nil {
+	if err := test.compare(t.Context(), own, 0); err != nil {
 		t.Fatal(err)
 	}
-	return test.standing()
+	return test
 }
 
 func TestAComparisonStopsOnceTheAnswerIsKnown(t *testing.T) {
@@ -87,11 +88,11 @@ func TestAComparisonStopsOnceTheAnswerIsKnown(t *testing.T) {
 		{sim, "", "p", Unknown, 20, "without the old build"},
 	} {
 		counted := compare(t, c.cluster, c.old, c.new, 1)
-		if parallel := compare(t, c.cluster, c.old, c.new, 4); parallel.Build != counted.Build || parallel.Control.Tries < counted.Control.Tries {
-			t.Errorf("old %s, new %s: %s; with four jobs, %s", c.old, c.new, counted, parallel)
+		if parallel := compare(t, c.cluster, c.old, c.new, 4); parallel.Counts != counted.Counts {
+			t.Errorf("old %s, new %s: %s; with four jobs, %s", c.old, c.new, counted.rates(), parallel.rates())
 		}
-		if got, why := counted.decide(0); got != c.want || counted.Build.All() != c.tries || !strings.Contains(why, c.mention) {
-			t.Errorf("old %s, new %s: %s after %d tries, %q; want %s after %d, and %q", c.old, c.new, got, counted.Build.All(), why, c.want, c.tries, c.mention)
+		if got, why := counted.decide(0); got != c.want || counted.OfBuild.All() != c.tries || !strings.Contains(why, c.mention) {
+			t.Errorf("old %s, new %s: %s after %d tries, %q; want %s after %d, and %q", c.old, c.new, got, counted.OfBuild.All(), why, c.want, c.tries, c.mention)
 		}
 	}
 }

@@ -20,69 +20,29 @@ import (
 	"fmt"
 
 	"rift/harness/history"
-	"rift/internal/search/ledger/tally"
-	"rift/internal/search/trial"
 )
 
 // A test puts a new build through those three stages. The old build is its control.
 type test struct {
 	Experiment
-	original history.Test // that the old build has failed
-	stages
-}
-
-// stages holds the results of the first two stages.
-type stages struct {
-	with     map[tally.Result]string // how the first run with each result differed from the original
-	sameSeed bool                    // the new build has failed with the original seed
-
 	around    int    // variations that the new build passed
 	untried   int    // variations beyond the limit
 	spared    string // why the variations have not put the new build to the test
 	exhausted bool   // they cover all that can happen, and none is left
 }
 
-func newTest(p *trial.Pool, s Subject, original history.Test, build, control *trial.Build) *test {
-	e := Experiment{Subject: s, Pool: p, Build: build, Control: control, strict: true}
-	return &test{e, original, stages{with: make(map[tally.Result]string)}}
-}
-
-func (t *test) simulated() bool { return t.original.Cluster == history.Simulated }
-
-func (t *test) standing() standing { return standing{t.Counts(), t.stages} }
-
-// note records a run of the first two stages, given how it differs from the original.
-func (t *test) note(ctx context.Context, x example, how string) (tally.Result, error) {
-	result, _ := t.judge(ctx, x)
-	if result == tally.Inconclusive || result == tally.Untested { // the last stage has the evidence
-		return result, nil
-	}
-	if t.with[result] == "" {
-		t.with[result] = how
-	}
-	return result, t.keep(ctx, result, x)
-}
-
-// noteSeed records the new build's run with the original seed.
-func (t *test) noteSeed(ctx context.Context, x example) error {
-	result, err := t.note(ctx, x, fmt.Sprint("with the same seed, ", t.original.Seed))
-	t.sameSeed = result == tally.Failed
-	return err
-}
-
 // run runs the last two stages, given the new build's run with the original seed.
-func (t *test) run(ctx context.Context, own *history.Run, limit int, done func(standing) bool) error {
+func (t *test) run(ctx context.Context, own *history.Run, limit int, done func() bool) error {
 	t.Pool.Showf("looking at the new build's file calls")
 	around, err := t.Around(ctx, t.Build, own)
+	if err == nil {
+		err = t.tryAround(ctx, around, limit)
+	}
 	if err != nil {
 		return fmt.Errorf("run the new build: %w", err)
 	}
-	if err := t.tryAround(ctx, around, limit); err != nil || t.Limits().Tries == 0 {
-		return err
-	}
-	return t.Run(ctx, limit, func(c Counts) bool {
-		s := standing{c, t.stages}
-		t.Pool.Showf("other timing: try %d of at most %d; so far, %s", c.Build.All()+1, limit, s)
-		return done(s)
+	return t.Run(ctx, limit, func() bool {
+		t.Pool.Showf("other timing: try %d of at most %d; so far, %s", len(t.tries)+1, limit, t.rates())
+		return t.Limits().Tries == 0 || done()
 	})
 }

@@ -22,28 +22,22 @@ type Guard struct {
 // Check puts a build to the test. It stops at the first violation, and keeps that run.
 func (g Guard) Check(ctx context.Context, p *trial.Pool, b *trial.Build) (Result, error) {
 	const spare = 3 // for the tries that do not count
-	t, wanted := newTest(p, g.Subject, g.Test, b, nil), max(1, g.Tries)
+	t, wanted := &test{Experiment: Experiment{Subject: g.Subject, Pool: p, Build: b, strict: true}}, max(1, g.Tries)
 	if err := json.Unmarshal(g.Bug, t.Bug()); err != nil && g.Bug != nil {
 		return Result{}, err
 	}
-	own, err := t.runAll(ctx, b, []history.Test{g.Test})
-	if err == nil {
-		err = t.noteSeed(ctx, own[0])
-	}
-	if err != nil {
-		return Result{}, err
-	}
-	done := func(s standing) bool { return s.violated() || s.Build.Passed() >= wanted || s.stuck(true) }
-	switch result, why := t.Classify(own[0].Outcome); {
-	case t.standing().violated(), result == tally.Unreadable:
+	done := func() bool { return t.violated() || t.OfBuild.Passed() >= wanted || t.stuck(true) }
+	own, result, err := t.TrySeed(ctx, g.Test)
+	switch {
+	case err != nil, t.violated(), result == tally.Unreadable:
 	case g.Tries > 0:
-		err = t.run(ctx, own[0].Run, spare*wanted, done)
+		err = t.run(ctx, own.Run, spare*wanted, done)
 	case result == tally.Passed:
-		return Result{Outcome: Fixed, Reason: own[0].Report.Reason}, nil
-	case result == tally.Inconclusive:
-		return Result{Outcome: Unknown, Reason: why}, nil
-	default: // a shrunk test may have too few operations to show anything
-		err = t.Run(ctx, alike, func(Counts) bool { return done(t.standing()) })
+		return Result{Outcome: Fixed, Reason: own.Report.Reason}, nil
+	case result == tally.Untested: // a shrunk test may have too few operations to show anything
+		err = t.Run(ctx, alike, done)
+	default:
+		return Result{Outcome: Unknown, Reason: t.examples[result].why}, nil
 	}
-	return t.result(wanted), err
+	return t.result(ctx, wanted), err
 }

@@ -9,53 +9,27 @@ import (
 	"rift/internal/search/trial"
 )
 
-// A Measurement holds the tries of the build that a simulated run tested, and what they have shown.
+// A Measurement says how often a build has a failure with other timing, and what that needs.
 type Measurement struct {
-	Bug    json.RawMessage `json:"bug"`    // see [Subject]
-	Failed []bool          `json:"failed"` // for each try with other timing
+	Rate tally.Tally     `json:"rate,omitzero"`
+	Bug  json.RawMessage `json:"bug,omitempty"` // see [Subject]
 }
 
-// Rate returns how often the build failed.
-func (m Measurement) Rate() tally.Tally { return plus(tally.Tally{}, m.Failed...) }
-
-// Measure tries the build that a simulated run tested with other timing, unless the run's [Record]
-// already has enough such tries. If old is nil, the result has only what the run itself shows.
-func Measure(ctx context.Context, p *trial.Pool, run *history.Run, s Subject, old *trial.Build) (Measurement, error) {
-	t, record, giveUp := newTest(p, s, run.Test, nil, old), recordOf(run), s.Limits().Tries/giveUpShare
-	if err := t.resume(ctx, run, record.Old); err != nil || old == nil || giveUp == 0 {
-		return t.measured(), err
+// Measure tries the build that a simulated run tested, up to limit times or until its rate is
+// enough. If that build is nil, the result has only what the run itself shows.
+func Measure(ctx context.Context, p *trial.Pool, run *history.Run, s Subject, own *trial.Build, limit int, enough func(tally.Tally) bool) (Measurement, error) {
+	e := Experiment{Subject: s, Pool: p, Control: own}
+	err := s.Study(ctx, run, own)
+	if err == nil && own != nil {
+		err = e.Run(ctx, limit, func() bool {
+			p.Showf("the build that has failed: try %d of at most %d", e.OfControl.Tries+1, limit)
+			return enough(e.OfControl)
+		})
 	}
-	err := t.Run(ctx, giveUp, func(c Counts) bool {
-		p.Showf("the old build: try %d of at most %d", c.Control.Tries+1, giveUp)
-		return c.Control.Failed >= simulatedProof
-	})
-	if err != nil {
-		return Measurement{}, err
-	}
-	record.Old = t.measurement()
-	record.save(p.Err, run)
-	return *record.Old, nil
+	return e.measurement(), err
 }
 
-// resume continues from an earlier measurement of the old build, or else describes the bug anew.
-func (t *test) resume(ctx context.Context, run *history.Run, earlier *Measurement) error {
-	if earlier == nil {
-		t.Pool.Showf("looking at the old build's file calls")
-		return t.Study(ctx, run, t.Control)
-	}
-	t.failed = earlier.Failed
-	return json.Unmarshal(earlier.Bug, t.Bug())
-}
-
-// measurement returns what the test has measured, or nil if that cannot be used again.
-func (t *test) measurement() *Measurement {
-	if !t.simulated() || len(t.failed) == 0 {
-		return nil
-	}
-	return new(t.measured())
-}
-
-func (t *test) measured() Measurement {
-	bug, _ := json.Marshal(t.Bug()) // it has only plain values
-	return Measurement{bug, t.failed}
+func (e *Experiment) measurement() Measurement {
+	bug, _ := json.Marshal(e.Bug()) // it has only plain values
+	return Measurement{e.OfControl, bug}
 }

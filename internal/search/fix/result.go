@@ -1,8 +1,12 @@
 package fix
 
 import (
+	"context"
+	"fmt"
+
 	"rift/checker"
 	"rift/internal/search/ledger/tally"
+	"rift/internal/search/replay"
 )
 
 // An Outcome says whether a new build has fixed a bug.
@@ -55,21 +59,26 @@ type Result struct {
 	Report checker.Report `json:"-"`
 }
 
-// result returns the result of the test; see [standing.decide].
-func (t *test) result(wanted int) Result {
-	s := t.standing()
-	r := Result{Old: s.Control, New: s.Build, SameSeed: t.sameSeed}
-	if r.Outcome, r.Reason = s.decide(wanted); r.Outcome == Fixed && t.Caveat() != "" {
+// result returns the result of the test, and saves the run that shows it; see [test.decide].
+func (t *test) result(ctx context.Context, wanted int) Result {
+	r := Result{Old: t.OfControl, New: t.OfBuild}
+	if r.Outcome, r.Reason = t.decide(wanted); r.Outcome == Fixed && t.Caveat() != "" {
 		r.Reason += " " + t.Caveat()
 	}
-	shows := tally.Hidden
+	shown := t.examples[tally.Hidden]
 	if r.Outcome == NotFixed {
-		shows = tally.Failed
+		shown = t.examples[tally.Failed]
 	} else if r.Outcome == Unknown && t.Example(tally.Unreadable) != nil {
-		shows = tally.Unreadable
-	} else if r.Outcome == Unknown && s.inconclusive() > s.Build.Passed() {
-		shows = tally.Inconclusive
+		shown = t.examples[tally.Unreadable]
+	} else if r.Outcome == Unknown && t.results[tally.Inconclusive] > t.OfBuild.Passed() {
+		shown = t.examples[tally.Inconclusive]
 	}
-	r.Dir, r.Report = t.examples[shows].Dir, t.examples[shows].Report
+	r.Dir, r.Report, r.SameSeed = shown.Dir, shown.Report, r.Outcome == NotFixed && shown.how == sameSeed(shown.test)
+	if shown.Run != nil && r.Dir == "" && ctx.Err() == nil {
+		saved, err := t.Pool.Keep(ctx, replay.Of(shown.test, *t.Build))
+		if r.Dir = saved.Dir; err != nil { // the result stands all the same
+			fmt.Fprintf(t.Pool.Err, "rift: warning: cannot keep the run: %v\n", err)
+		}
+	}
 	return r
 }

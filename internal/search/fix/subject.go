@@ -2,7 +2,6 @@ package fix
 
 import (
 	"context"
-	"fmt"
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
@@ -63,7 +62,7 @@ func (t *test) tryAround(ctx context.Context, all Variations, tries int) error {
 	}
 	for tried := 0; t.around > 0 || tried < alike; {
 		var some []Variation
-		for len(some) < min(t.Pool.Jobs, limit-tried) && !t.standing().violated() {
+		for len(some) < min(t.Pool.Jobs, limit-tried) && !t.violated() {
 			v, ok := all.Next()
 			if !ok {
 				break
@@ -74,17 +73,16 @@ func (t *test) tryAround(ctx context.Context, all Variations, tries int) error {
 			break
 		}
 		t.Pool.Showf("other faults: try %d", tried+1)
-		made, err := t.runAll(ctx, t.Build, lists.Map(some, func(v Variation) history.Test { return v.Test }))
-		for i := 0; i < len(made) && err == nil && !t.standing().violated(); i, tried = i+1, tried+1 {
-			var result tally.Result
-			// The fix may be to refuse the very operation that the fault is aimed at.
-			if result, err = t.note(ctx, made[i], some[i].What); result == tally.Passed || result == tally.Untested {
+		made := lists.Map(some, func(v Variation) try { return try{test: v.Test, how: v.What} })
+		if err := t.runAll(ctx, t.Build, made); err != nil {
+			return err
+		}
+		for i := 0; i < len(made) && !t.violated(); i, tried = i+1, tried+1 {
+			result := t.judge(ctx, made[i]).result
+			if result == tally.Passed || result == tally.Untested { // the fix may be to refuse what the fault hits
 				result, t.around = tally.Passed, t.around+1
 			}
 			some[i].Learn(made[i].Outcome, result)
-		}
-		if err != nil {
-			return fmt.Errorf("run the new build: %w", err)
 		}
 	}
 	t.untried, t.spared = all.Left()

@@ -184,25 +184,19 @@ func (a *adoption) guard(ctx context.Context, file string, wanted []finding.Want
 	} else {
 		old = new(trial.BuildOf(s))
 	}
-	m, err := fix.Measure(ctx, p, run, s, old)
+	m, err := fix.MeasureOld(ctx, p, run, s, old)
 	if err != nil {
 		return c, err
 	}
 	c = Case{Doc: "Fixed: " + prose.Lead(a.report.Reason), Test: plain(s.Renew(t)), Fixed: wanted, Tries: maxTries, Bug: m.Bug}
 	c.Test.SystemFile = file
-	if rate := m.Rate(); rate.Failed > 0 {
+	if rate := m.Rate; rate.Failed > 0 {
 		c.Tries = min(max(shrink.CleanRuns(rate.Failed, rate.Tries), minTries), maxTries)
 		fmt.Fprintf(p.Out, "the old build fails %d of %d tries with other timing, so the case has %d\n", rate.Failed, rate.Tries, c.Tries)
 	} else if rate.Tries > 0 {
 		return c, fmt.Errorf("the old build passes all %d tries, so the case would not notice if the bug came back; shrink the run first", rate.Tries)
 	}
-	build := trial.Build{SystemFile: file, Program: a.Program, Origin: runspec.OriginOf(run).ForOtherBuild()}
-	confirmed, err := fix.Confirmed(ctx, p, run, replay.Of(s.Renew(run.Test), build))
-	if confirmed {
-		fmt.Fprintln(p.Out, "the new build is the one that `rift replay` has confirmed")
-	} else if err == nil {
-		_, err = c.check(ctx, p, a.Program)
-	}
+	_, err = c.check(ctx, p, a.Program)
 	return c, err
 }
 

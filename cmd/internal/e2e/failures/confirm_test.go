@@ -33,7 +33,7 @@ func TestAWrongFixIsNotConfirmed(t *testing.T) {
 		p.expect(c.want, c.mention, "replay", p.run, "--bin", "./new")
 	}
 	record, err := fix.ReadRecord(filepath.Join(p.dir, p.run))
-	if err != nil || record.Old == nil || record.Result.Outcome != fix.Unknown {
+	if err != nil || record.Old.Bug == nil || record.Result.Outcome != fix.Unknown {
 		t.Fatalf("the record is %+v: %v", record, err)
 	}
 	p.expect(e2e.ExitUnknown, "the new build never got as far as", "regress", p.saveCase(record.Old.Bug), "--bin", "./new")

@@ -115,7 +115,7 @@ func TestAFailureBecomesATestThatSurvivesRebuilds(t *testing.T) {
 	p.expect(e2e.ExitValid, "The case expects this violation", "adopt", p.run)
 	p.write("kv.yaml", strings.Replace(e2e.Read(t, file), "sync-first", "none", 1))
 	adopt := printedArgs(t, p.expect(e2e.ExitValid, "✓ FIXED", "replay", p.run, "--system", "kv.yaml", "--times", "10"), "adopt")
-	regress := printedArgs(t, p.expect(e2e.ExitValid, "the one that `rift replay` has confirmed", adopt...), "regress")
+	regress := printedArgs(t, p.expect(e2e.ExitValid, "so the case has", adopt...), "regress")
 	p.expect(e2e.ExitValid, "tries with other timing", regress...)
 	p.write("kv.yaml", strings.Replace(e2e.Read(t, file), "none", "sync-first", 1))
 	e2e.Rebuild(t, filepath.Join(p.dir, "kv"), "records++;", "records++, usleep(700);")

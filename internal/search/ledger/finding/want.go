@@ -80,11 +80,12 @@ func (s Symptom) namesLoss() bool {
 	return s.effect() == missingWrite && slices.Contains(s.undeclared(), guarantee.Durability)
 }
 
-// isHiddenBy reports whether another failure may have kept the wanted one from being noticed. A
-// checker stops at its first violation, but the history shows lost writes despite stale reads.
+// isHiddenBy reports whether another failure may have kept the wanted one from being noticed. That
+// is any of the same checker, except for wrong data that breaks only other guarantees and is not
+// lost.
 func (w Want) isHiddenBy(symptoms []Symptom, violated []guarantee.Violation) bool {
-	onlyStale := w.Breaks == guarantee.Durability && w.effect() == missingWrite && !breaks(violated, guarantee.Durability)
-	return slices.ContainsFunc(symptoms, func(s Symptom) bool { return s.Checker == w.Checker && !(onlyStale && s.Like(w.Symptom)) })
+	unrelated := w.Breaks != "" && w.family() == wrongData && !breaks(violated, w.Breaks) && !breaks(violated, guarantee.Durability)
+	return !unrelated && slices.ContainsFunc(symptoms, func(s Symptom) bool { return s.Checker == w.Checker })
 }
 
 func breaks(violated []guarantee.Violation, n guarantee.Name) bool {

@@ -36,7 +36,7 @@ func TestAPassNeedsEvidenceAndAFailureTheSameGuarantee(t *testing.T) {
 		{lost, history.OK, []checker.Result{result("set", checker.Unknown)}, tally.Inconclusive},
 		{lost, history.OK, []checker.Result{held, result("final-reads", checker.Unknown)}, tally.Inconclusive},
 		{lost, history.OK, []checker.Result{held, diverged, result("final-reads", checker.Unknown)}, tally.Hidden},
-		{lost, history.OK, []checker.Result{violating("set", "unexpected", history.OtherResults)}, tally.Hidden},
+		{lost, history.OK, []checker.Result{violating("set", "unexpected", history.WritesSurvive)}, tally.Hidden},
 		{lost, history.OK, []checker.Result{stale}, tally.Passed},
 		{stale, history.OK, []checker.Result{lost}, tally.Hidden},
 		{diverged, history.OK, []checker.Result{stale, diverged}, tally.Failed},
