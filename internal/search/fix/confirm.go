@@ -53,12 +53,10 @@ func Confirm(ctx context.Context, p *trial.Pool, c Comparison) (checker.Verdict,
 	} else if err != nil || len(c.Wanted) == 0 { // there is nothing to fix
 		return own.Report.Verdict, err
 	}
-	record := recordOf(c.Run)
 	if own.result != tally.Failed {
 		if err = t.Study(ctx, c.Run, c.Old); err == nil {
 			err = t.compare(ctx, own.Run, c.Tries)
 		}
-		record.Old = t.measurement()
 	}
 	if err == nil && own.Run != nil && c.Old != nil && !t.violated() && t.controls == 0 {
 		err = t.checkOld(ctx)
@@ -69,8 +67,7 @@ func Confirm(ctx context.Context, p *trial.Pool, c Comparison) (checker.Verdict,
 		return checker.Unknown, err
 	}
 	result := t.result(ctx, 0)
-	record.setResult(result, c, own.Run)
-	record.save(p.Err, c.Run)
+	c.save(t, result, own.Run)
 	c.print(t, result)
 	return result.Outcome.Verdict(), nil
 }
@@ -104,7 +101,7 @@ func (c *Comparison) repeat(ctx context.Context, t *test) (own try, err error) {
 	if own.Outcome, err = t.repeat(ctx, t.Build); err != nil {
 		return try{}, err
 	}
-	own.test, own.how = c.Run.Test, sameSeed(c.Run.Test)
+	own.test, own.how = c.Run.Test, fmt.Sprint("with the same seed, ", c.Run.Test.Seed)
 	shown := prose.Lead(own.Report.Reason)
 	if own = t.judge(ctx, own); len(c.Wanted) > 0 && own.result == tally.Passed {
 		shown = "The violation does not occur."
@@ -167,5 +164,5 @@ func (c *Comparison) print(t *test, result Result) {
 	case t.OfControl.Tries > 0 && t.OfControl.Failed == 0:
 		suggest("a shrunk run may fail more often: ", c.Run.Test.OnHosts("shrink", c.Run.Dir)...)
 	}
-	fmt.Fprintf(p.Out, "%s  %s\n", result.Outcome.headline(), terminal.Escape(result.Reason))
+	fmt.Fprintf(p.Out, "%s  %s\n", headlines[result.Outcome], terminal.Escape(result.Reason))
 }

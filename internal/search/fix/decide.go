@@ -41,12 +41,7 @@ func (t *test) rates() string {
 	return text
 }
 
-func tries(n int) string {
-	if n == 1 {
-		return "1 try"
-	}
-	return plural.Thousands(n) + " tries"
-}
+func tries(n int) string { return plural.Count(n, "try") }
 
 // decide returns the outcome of a test, and its reason. A regression case says how many tries are
 // wanted, since it has no old build. For a comparison, that is 0.
@@ -54,15 +49,15 @@ func (t *test) decide(wanted int) (Outcome, string) {
 	passed, answer := t.OfBuild.Passed(), tally.OfFix(t.OfBuild, t.OfControl)
 	switch other := t.otherViolation(); {
 	case t.examples[tally.Failed].how != "":
-		return NotFixed, fmt.Sprintf("The new build fails %t.", t.examples[tally.Failed].how)
+		return NotFixed, fmt.Sprintf("The new build fails %s.", t.examples[tally.Failed].how)
 	case answer == tally.Present:
-		return NotFixed, fmt.Sprintf("With other timing, %t.", t.rates())
+		return NotFixed, fmt.Sprintf("With other timing, %s.", t.rates())
 	case other != "" && answer != tally.Absent:
 		return OtherViolation, other
 	case other != "":
 		return FixedBut, other + " " + t.odds()
 	case t.Example(tally.Unreadable) != nil:
-		return Unknown, fmt.Sprintf("The new build's final reads fail %t. It may have lost that data.", cmp.Or(t.examples[tally.Unreadable].how, "with other timing"))
+		return Unknown, fmt.Sprintf("The new build's final reads fail %s. It may have lost that data.", cmp.Or(t.examples[tally.Unreadable].how, "with other timing"))
 	case t.OfBuild.All() > 0 && (passed == 0 || 2*passed < wanted || t.results[tally.Inconclusive] > passed || wanted == 0 && answer != tally.Absent && t.results[tally.Untested] > passed):
 		if 2*t.misses > t.OfBuild.Skipped {
 			return Unknown, t.WhySkipped("the new build") + " If the change puts that work off, bring it on with an option; if it removes it, test the build with a soak."
@@ -83,22 +78,22 @@ func (t *test) decide(wanted int) (Outcome, string) {
 	case t.OfControl.Tries == 0:
 		return Unknown, fmt.Sprintf("With other timing, %s, which proves little without the old build.", t.rates())
 	}
-	return Unknown, fmt.Sprintf("With other timing, %t. That may be chance: it takes %d failures of the old build.", t.rates(), tally.Proof)
+	return Unknown, fmt.Sprintf("With other timing, %s. That may be chance: it takes %d failures of the old build.", t.rates(), tally.Proof)
 }
 
 // otherViolation says when the new build had another violation, if it did.
 func (t *test) otherViolation() string {
 	switch {
 	case t.results[tally.Hidden] > 0:
-		return fmt.Sprintf("The new build has another violation in %d of %t.", t.results[tally.Hidden], tries(t.OfBuild.All()))
+		return fmt.Sprintf("The new build has another violation in %d of %s.", t.results[tally.Hidden], tries(t.OfBuild.All()))
 	case t.examples[tally.Hidden].how != "":
-		return fmt.Sprintf("The new build has another violation %t.", t.examples[tally.Hidden].how)
+		return fmt.Sprintf("The new build has another violation %s.", t.examples[tally.Hidden].how)
 	}
 	return ""
 }
 
 // odds says how sure the tries make it that the bug is gone.
 func (t *test) odds() string {
-	return fmt.Sprintf("With other timing, %t. The odds that this is chance are 1 in %s; with 95%% confidence, the new build fails under %.0f%% of such tries.",
+	return fmt.Sprintf("With other timing, %s. The odds that this is chance are 1 in %s; with 95%% confidence, the new build fails under %.0f%% of such tries.",
 		t.rates(), plural.Thousands(1<<min(t.OfControl.Failed, 20)), math.Ceil(100*(1-math.Pow(0.05, 1/float64(t.OfBuild.Passed())))))
 }

@@ -149,14 +149,12 @@ func (e *Experiment) repeat(ctx context.Context, b *trial.Build) (trial.Outcome,
 
 // TrySeed runs the failure's own test on the build. It does not count that as a try.
 func (e *Experiment) TrySeed(ctx context.Context, t history.Test) (trial.Outcome, tally.Result, error) {
-	own := []try{{test: t, how: sameSeed(t)}}
+	own := []try{{test: t, how: fmt.Sprint("with the same seed, ", t.Seed)}}
 	if err := e.runAll(ctx, e.Build, own); err != nil {
 		return trial.Outcome{}, tally.Inconclusive, err
 	}
 	return own[0].Outcome, e.judge(ctx, own[0]).result, nil
 }
-
-func sameSeed(t history.Test) string { return fmt.Sprint("with the same seed, ", t.Seed) }
 
 // judge returns a try with the result of the build's run, and keeps the first with each result.
 func (e *Experiment) judge(ctx context.Context, one try) try {

@@ -32,27 +32,15 @@ func (o Outcome) Verdict() checker.Verdict {
 	return checker.Unknown
 }
 
-// headline returns the words with which the outcome is printed.
-func (o Outcome) headline() string {
-	switch o {
-	case Fixed:
-		return "✓ FIXED"
-	case FixedBut:
-		return "✗ FIXED, BUT"
-	case NotFixed, OtherViolation:
-		return "✗ NOT FIXED"
-	}
-	return "? UNKNOWN"
-}
+// headlines has the words with which each outcome is printed.
+var headlines = map[Outcome]string{Fixed: "✓ FIXED", FixedBut: "✗ FIXED, BUT", NotFixed: "✗ NOT FIXED", OtherViolation: "✗ NOT FIXED", Unknown: "? UNKNOWN"}
 
 // A Result is what the test of a fix has shown.
 type Result struct {
-	Outcome Outcome `json:"outcome"`
-	Reason  string  `json:"reason"`
-	// SameSeed means that the new build has the bug's violation with the seed of the failing run.
-	SameSeed bool        `json:"same_seed,omitempty"`
-	Old      tally.Tally `json:"old"`
-	New      tally.Tally `json:"new"`
+	Outcome Outcome     `json:"outcome"`
+	Reason  string      `json:"reason"`
+	Old     tally.Tally `json:"old"`
+	New     tally.Tally `json:"new"`
 	// Dir is a run of the new build with its violation, or if too few had a verdict, one without.
 	// It may be empty. Report is that run's.
 	Dir    string         `json:"dir,omitempty"`
@@ -73,7 +61,7 @@ func (t *test) result(ctx context.Context, wanted int) Result {
 	} else if r.Outcome == Unknown && t.results[tally.Inconclusive] > t.OfBuild.Passed() {
 		shown = t.examples[tally.Inconclusive]
 	}
-	r.Dir, r.Report, r.SameSeed = shown.Dir, shown.Report, r.Outcome == NotFixed && shown.how == sameSeed(shown.test)
+	r.Dir, r.Report = shown.Dir, shown.Report
 	if shown.Run != nil && r.Dir == "" && ctx.Err() == nil {
 		saved, err := t.Pool.Keep(ctx, replay.Of(shown.test, *t.Build))
 		if r.Dir = saved.Dir; err != nil { // the result stands all the same

@@ -20,6 +20,7 @@ import (
 	"rift/internal/prose"
 	"rift/internal/search/fix"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/judge"
@@ -184,7 +185,7 @@ func (a *adoption) guard(ctx context.Context, file string, wanted []finding.Want
 	} else {
 		old = new(trial.BuildOf(s))
 	}
-	m, err := fix.MeasureOld(ctx, p, run, s, old)
+	m, err := fix.Measure(ctx, p, run, s, old, s.Limits().Tries/3, func(rate tally.Tally) bool { return rate.Failed >= tally.Proof })
 	if err != nil {
 		return c, err
 	}

@@ -11,10 +11,10 @@ import (
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/internal/search/fix"
+	"rift/internal/search/ledger/finding"
 	"rift/internal/search/regression"
 	"rift/internal/search/trial/judge"
 	"rift/internal/search/trial/runspec"
-	"rift/reports"
 )
 
 func TestAWrongFixIsNotConfirmed(t *testing.T) {
@@ -67,7 +67,7 @@ func (p project) saveCase(bug json.RawMessage) string {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	c := regression.Case{Test: run.Test, Fixed: reports.Symptoms(judge.Run(p.t.Context(), run, s.Workload)), Tries: 6, Bug: bug}
+	c := regression.Case{Test: run.Test, Fixed: finding.Wants(run, judge.Run(p.t.Context(), run, s.Workload)), Tries: 6, Bug: bug}
 	c.Test.SystemFile = "kv.yaml"
 	path := filepath.Join(p.dir, "case.json")
 	if err := history.WriteJSON(path, c); err != nil {

@@ -1,12 +1,18 @@
 // Package plural writes numbers with their nouns.
 package plural
 
-import "strconv"
+import (
+	"strconv"
+	"strings"
+)
 
-// Count returns a number with its noun: "1 key", "12,345 operations".
+// Count returns a number with its noun: "1 key", "2 tries", "12,345 operations".
 func Count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
+	}
+	if stem, ok := strings.CutSuffix(noun, "ry"); ok {
+		noun = stem + "rie"
 	}
 	return Thousands(n) + " " + noun + "s"
 }
