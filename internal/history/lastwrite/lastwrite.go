@@ -72,21 +72,25 @@ func before(crash history.Evidence, ops []history.Operation) string {
 		}
 	}
 	maySync := func(o history.Operation) bool {
-		executed := o.Type != history.Fail || strings.HasPrefix(o.Error, "mismatch")
-		return o.End > last.Index && o.Invoked < max(crash.Time, last.Completed) && executed && functionOf(o) != functionOf(last)
+		executed := o.Type != history.Fail || Mismatched(o)
+		return o.End > last.Index && o.Invoked < max(crash.Time, last.Completed) && executed && FunctionOf(o) != FunctionOf(last)
 	}
 	if last.Type != history.OK || crash.Time-last.Completed > maxAge || !changes(last) || slices.ContainsFunc(ops, maySync) || !wouldShow(ops, last, end) {
 		return ""
 	}
-	return functionOf(last)
+	return FunctionOf(last)
 }
 
-func functionOf(o history.Operation) string {
+// FunctionOf returns the function of an operation, or [Create].
+func FunctionOf(o history.Operation) string {
 	if o.F == "cas" && bytes.HasPrefix(o.Input, []byte("[null")) {
 		return Create
 	}
 	return o.F
 }
+
+// Mismatched reports whether an operation has failed only because its condition did not hold.
+func Mismatched(o history.Operation) bool { return strings.HasPrefix(o.Error, "mismatch") }
 
 // changes reports whether an operation that may only read has changed anything. It is true for all
 // other functions.

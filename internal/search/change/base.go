@@ -10,6 +10,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim"
 	"rift/internal/base/lists"
+	"rift/internal/history/faultclass"
 	"rift/internal/search/fix"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/ledger/guarantee"
@@ -59,6 +60,7 @@ type comparison struct {
 	Builds
 	pool     *trial.Pool
 	original history.Test
+	wanted   finding.Want
 	save     func(finding.Baseline)
 }
 
@@ -70,10 +72,12 @@ type comparison struct {
 // The error is that of the context.
 func (b Builds) Compare(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Failure, save func(finding.Baseline)) (result finding.Baseline, milder []history.Test, err error) {
 	c := comparison{Builds: b, pool: p, original: run.Test, save: save}
-	c.original.Brief.Known = nil
+	c.original.Brief.Known, c.wanted = nil, f.Want()
+	// An old bug that takes a crash does not excuse a failure that came before any.
+	c.wanted.Without = (faultclass.OfFiles | faultclass.SetOf(faultclass.Crashes)) &^ finding.Violations(f)[0].Faults.Widened()
 	pattern, err := replay.Pattern(run)
 	if err == nil {
-		c.tries, err = newTries(p, pattern, f)
+		c.tries, err = newTries(p, pattern, f, c.wanted)
 	}
 	if err == nil {
 		result, err = c.compare(ctx, run)
@@ -90,7 +94,7 @@ func (b Builds) Compare(ctx context.Context, p *trial.Pool, run *history.Run, f 
 
 func (c *comparison) compare(ctx context.Context, run *history.Run) (result finding.Baseline, err error) {
 	f := c.failure
-	same, fails, err := c.onBase(ctx, c.pool, c.original, f.Want())
+	same, fails, err := c.onBase(ctx, c.pool, c.original, c.wanted)
 	switch {
 	case fails:
 		return finding.Baseline{Origin: finding.AlreadyPresent}, nil

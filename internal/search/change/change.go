@@ -2,8 +2,8 @@
 //
 // [Builds.Compare] tries a failure on the base of a change. [Measure] turns it into a test that
 // needs neither its run nor its build, and [Check] runs that test on a later night, or on each
-// commit of a bisection. Each is a [fix.Experiment]. Unlike the test of a fix, they ignore all other
-// failures, and try no other faults: those would find the store's other bugs.
+// commit of a bisection. Each is a [fix.Experiment]. Unlike the test of a fix, they ignore all
+// other failures, and try no other faults: those would find the store's other bugs.
 package change
 
 import (
@@ -28,12 +28,12 @@ type tries struct {
 }
 
 // newTries returns those of a failure, given its test with the faults as a plan.
-func newTries(p *trial.Pool, pattern history.Test, f finding.Failure) (*tries, error) {
+func newTries(p *trial.Pool, pattern history.Test, f finding.Failure, w finding.Want) (*tries, error) {
 	pattern.Brief, pattern.Branch = history.Brief{}, nil
 	if pattern.NamesHolds() { // the surveys run on builds that may lack those functions
 		pattern.Holds = []string{history.AllHolds}
 	}
-	s, err := nearby.New(p, pattern, []finding.Want{f.Want()})
+	s, err := nearby.New(p, pattern, []finding.Want{w})
 	return &tries{Subject: s, failure: f}, err
 }
 

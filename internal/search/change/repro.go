@@ -42,7 +42,7 @@ func Measure(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Fai
 	if err != nil || r.Rate.Failed >= enough || r.Rate.Tries >= limit {
 		return r, err
 	}
-	t, err := newTries(p, r.Test, f)
+	t, err := newTries(p, r.Test, f, f.Want())
 	if err != nil {
 		return r, err
 	}
@@ -80,7 +80,7 @@ type Result struct {
 // Check runs a reproducer on a build, with its own seed and then with other timing.
 func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Build, need Standard) (Result, error) {
 	const rarerAnywhere, few = 4, 6
-	t, err := newTries(p, r.Test, r.Failure)
+	t, err := newTries(p, r.Test, r.Failure, r.Failure.Want())
 	if err != nil {
 		return Result{}, err
 	}

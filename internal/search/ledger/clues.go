@@ -72,7 +72,7 @@ func (s *Soak) cluesOf(g Group) []string {
 	f := g.Example
 	logged, source := f.Exit, f.Source
 	if f.Detail == "" { // or its title has the line
-		logged = cmp.Or(f.Exit, s.logsOf(g.Runs).Clue())
+		logged = cmp.Or(f.Exit, s.logsOf(lists.AddOnce([]int{g.example}, g.Runs...)).Clue())
 	}
 	if source != "" && f.Inherited {
 		source += " Those lines are from an earlier build."

@@ -87,7 +87,7 @@ func (s Series) CheckBase(ctx context.Context, p *trial.Pool) error {
 	if discard(made.Dir); !alike {
 		return nil
 	}
-	// An installed program may be an interpreter, so only the files that it reads tell builds apart.
+	// An installed program may be an interpreter, and read files that differ between the builds.
 	again, err := p.Run(ctx, replay.Of(test, b.Own))
 	switch {
 	case err != nil, !maps.Equal(again.Run.Simulation.Depends, made.Run.Simulation.Depends): // the soak reports the error

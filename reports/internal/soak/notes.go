@@ -19,13 +19,16 @@ func name(cells ...cell) string {
 }
 
 // Notes returns a line for each cell that was violated or held only in a weaker model, one on the
-// outages, and one for each reason why something is not finished or was not tested.
+// outages, and one for each reason why something is not finished, or was not tested in full.
 func (t table) Notes() (lines []string) {
 	for _, c := range t.where(func(c cell) bool { return c.Result == guarantee.Violated && !c.Implied }) {
 		lines = append(lines, fmt.Sprintf("%s: %s. %s", name(c), c.Look().Meaning, c.Detail()))
 	}
 	for _, c := range t.where(func(c cell) bool { return c.Result == guarantee.Held && c.Models() != "" }) {
 		lines = lists.AddOnce(lines, fmt.Sprintf("“%s”: %s.", c.Guarantee.Title(), c.Models()))
+	}
+	for _, c := range t.where(func(c cell) bool { return c.Result == guarantee.Held && c.Reason != "" }) {
+		lines = lists.AddOnce(lines, c.Reason)
 	}
 	for _, c := range t.where(func(c cell) bool { return c.Inconclusive }) {
 		lines = lists.AddOnce(lines, c.Reason+" "+c.Remedy)

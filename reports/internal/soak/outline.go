@@ -66,11 +66,13 @@ func (o outline) Cards() (all []card) {
 
 // Next says what to do, unless the reason of the verdict or a finding does.
 func (o outline) Next() string {
-	switch {
+	switch _, untested := o.untestedWorkload(); {
 	case o.resumable() && o.State != ledger.Running:
 		return "The soak was stopped early. To continue it, run it again with --resume."
 	case o.Gate() != checker.Valid:
 		return ""
+	case untested:
+		return "Check why a workload had no verdict: the store may refuse some requests."
 	case ledger.Base(o.Soak) != "":
 		return "Nothing here stands in the way of the change."
 	case len(o.Failures)+len(o.Misbehaviour)+len(o.earlier(ledger.NotSeen)) == 0:

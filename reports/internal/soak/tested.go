@@ -57,6 +57,9 @@ func (s summary) tested() (all []statement) {
 	if n := s.Counts.Unknown; n > 0 && s.Gate() == checker.Valid {
 		add(useful, "%s.", plural.Count(n, "run")+" proved nothing either way")
 	}
+	if r, ok := s.untestedWorkload(); ok && s.Gate() == checker.Valid {
+		add(essential, "%s", fmt.Sprintf("No run of the workload %s had a verdict. %s", r.Workload, prose.Lead(r.Reason)))
+	}
 	if s.Counts.Valid+s.Counts.Invalid > 0 {
 		add(important, "%s", ledger.Tried(s.Soak))
 	}
@@ -71,7 +74,7 @@ func (s summary) tested() (all []statement) {
 	}
 	add(useful, "Faults: %s.", prose.List(names))
 	titles := lists.Map(checked, func(c cell) string { return strings.ToLower(c.Guarantee.Title()) })
-	add(minor, "Guarantees: %s.", strings.Join(lists.AddOnce(nil, titles...), "; "))
+	add(minor, "Checked whether: %s.", strings.Join(lists.AddOnce(nil, titles...), "; "))
 	add(minor, "Deployments: %s.", strings.Join(s.deployments(), ", "))
 	if !s.IsGate() && s.Gate() == checker.Valid && ledger.Base(s.Soak) == "" {
 		add(useful, "%s", t.progress())
@@ -97,6 +100,19 @@ func (s summary) tested() (all []statement) {
 		add(useful, "%s", leak)
 	}
 	return all
+}
+
+// untestedWorkload returns a run of a workload that has had several, all without a verdict.
+func (s summary) untestedWorkload() (ledger.Run, bool) {
+	unknown, checked := make(map[string]int), make(map[string]bool)
+	for _, r := range s.Runs {
+		if checked[r.Workload] = checked[r.Workload] || ledger.Checked(r); r.Outcome == ledger.OutcomeUnknown {
+			unknown[r.Workload]++
+		}
+	}
+	return lists.Find(s.Runs, func(r ledger.Run) bool {
+		return r.Outcome == ledger.OutcomeUnknown && unknown[r.Workload] > 1 && !checked[r.Workload]
+	})
 }
 
 // runs says how many runs have finished, and where.

@@ -198,3 +198,12 @@ func TestAnInstalledProgramIsNotComparedWithItself(t *testing.T) {
 	p.must(64, `make -s && sed -i 's,./node,/usr/local/node,' store.yaml && mkdir ../base && cp store.yaml ../base
 		unshare -rm sh -c 'mount -t tmpfs none /usr/local && cp node /usr/local && rift soak store.yaml --base ../base/store.yaml`+brief+`'`, "as the build under test does")
 }
+
+func TestALossInAPowerFailureDoesNotExcuseAnEarlierStaleRead(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	p := newProject(t, solo, noSync)
+	if code := p.pullRequest(staleReads, "--workloads register --nemesis power --run-time 6s --runs 1 --seed 1"); code != 1 {
+		t.Errorf("exit code %d:\n%s", code, p.read("output"))
+	}
+}

@@ -52,6 +52,12 @@ func (h *hunt) run(ctx context.Context, ids []string, seed int) error {
 			h.infected[id] = true
 		}
 		h.logf("%d on: %d valid and %d unknown runs in %.0f s%s", len(g.On), result.Valid, result.Unknown, result.CPU.Seconds(), result.Failure.summary())
+		if n := len(result.Blocking); n > 0 {
+			leaving := result.Blocking[:(n+1)/2]
+			h.logf("%d of %d suspects are deferred, since the server does not start", len(leaving), n)
+			h.deferred, g.On = append(h.deferred, leaving...), without(g.On, leaving...)
+			continue
+		}
 		if result.Failure == nil {
 			break
 		}

@@ -27,6 +27,10 @@ func (b bench) soak(ctx context.Context, s search) (soaked, error) {
 		err := soakuntil.Soak{Rift: b.program, Dir: w.dir, Args: args}.Run(ctx, w.enough)
 		if errors.Is(err, soakuntil.ErrGaveUp) && w.Valid > 0 {
 			err = nil // the system can run, so this is a miss
+		} else if errors.Is(err, soakuntil.ErrGaveUp) && len(s.On) > 1 { // each of them starts alone
+			if err, w.Blocking = nil, w.lastInfected(); len(w.Blocking) == 0 {
+				w.Blocking = s.On
+			}
 		}
 		if f := w.Failure; f != nil && f.Stalled {
 			if ids := w.lastInfected(); len(ids) > 0 { // else it has left no logs

@@ -28,6 +28,8 @@ type soaked struct {
 	Infected       map[string]int // in how many of those runs each mutant was infected
 	Reached        map[string]int // and in how many it was reached, if it was watched
 	Failure        *failure
+	// Blocking lists the suspects if the server could not start at all.
+	Blocking []string `json:",omitempty"`
 }
 
 // A failure is a run that was invalid or has stalled.

@@ -68,8 +68,8 @@ type Failure struct {
 	Inherited bool `json:"inherited,omitempty"`
 	// FormerIDs has those that it had on earlier builds, before a file or function was renamed.
 	FormerIDs []string `json:"former_ids,omitempty"`
-	// Aliases has the IDs that it would have if another checker had noticed it first. Beside has the
-	// symptoms of the other failures in its smallest run.
+	// Aliases has the IDs that it would have if another checker had noticed it first. Beside has
+	// the symptoms of the other failures in its smallest run.
 	Aliases []string  `json:"aliases,omitempty"`
 	Beside  []Symptom `json:"beside,omitempty"`
 	// Baseline says whether the base build has it too, in the soak of a change.
@@ -183,7 +183,7 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 		if shrunk := recorded(run.Dir, s.Symptom); shrunk.Checker != "" {
 			shrunk.Violates = withShrunk(f.Violates, Violations(shrunk))
 			f = shrunk
-			f.Source = cmp.Or(sourceOf(filepath.Join(run.Dir, f.Shrunk), f.Cause), f.Source)
+			f.Source = cmp.Or(sourceOf(filepath.Join(run.Dir, f.Shrunk), f), f.Source)
 			if f.Also = s.also; f.Like(s.Symptom) {
 				f.Symptom = s.Symptom
 			}

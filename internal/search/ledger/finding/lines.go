@@ -114,13 +114,14 @@ func (l Logs) Telltales() []string {
 	})
 }
 
-// Clue quotes the line that best sets the runs of one finding apart, or returns "". Most of the
-// runs must have it. Unless it is an error, that must also be unlikely to be chance.
+// Clue quotes the line that best sets the runs of one finding apart, or returns "". The first
+// run and most of the others must have it. Unless it is an error, that must also be unlikely to be
+// chance.
 func (l Logs) Clue() string {
 	const maxChance, fewErrors = 0.01, 8
 	counts, runs := l.counts(), len(l.Failing)
 	var best []Line
-	for _, line := range slices.Concat(l.Failing...) {
+	for _, line := range slices.Concat(l.Failing[:min(1, runs)]...) {
 		n := counts[line.Kind]
 		if 2*n <= runs || slices.ContainsFunc(best, func(other Line) bool { return other.Kind == line.Kind }) {
 			continue

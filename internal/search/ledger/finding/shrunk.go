@@ -67,8 +67,8 @@ func Record(s Shrinking) error {
 	return addShrunk(from, f)
 }
 
-// aliasesOf returns the IDs that a minimal failure would have if one of the other checkers that show
-// its wrong data had been the only one.
+// aliasesOf returns the IDs that a minimal failure would have if one of the other checkers that
+// show its wrong data had been the only one.
 func aliasesOf(s Shrinking, f Failure, members []sighting) (ids []string) {
 	for _, m := range slices.CompactFunc(slices.Clone(members), func(a, b sighting) bool { return a.Checker == b.Checker }) {
 		if other := f; m.Checker != f.Checker && m.family() == wrongData {

@@ -180,8 +180,8 @@ func symptomOf(r checker.Result, a checker.Anomaly) Symptom {
 	return s
 }
 
-// Shows reports whether a report has a failure like one with any of some symptoms. That may be among
-// the violations that go with one of its [Symptoms].
+// Shows reports whether a report has a failure like one with any of some symptoms. That may be
+// among the violations that go with one of its [Symptoms].
 func Shows(report checker.Report, symptoms ...Symptom) bool {
 	return slices.ContainsFunc(symptoms, func(s Symptom) bool { return len(Anomalies(report, s)) > 0 })
 }

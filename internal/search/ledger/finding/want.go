@@ -11,6 +11,7 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/history/injection"
+	"rift/internal/history/lastwrite"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/ledger/tally"
@@ -24,6 +25,8 @@ type Want struct {
 	Breaks guarantee.Name `json:"breaks,omitempty"`
 	// Involves lists the client functions that show it. If it is empty, any of them may matter.
 	Involves []string `json:"involves,omitempty"`
+	// Without has classes of faults that it does not need. A failure after those is another.
+	Without faultclass.Set `json:"-"`
 }
 
 // Want describes the failure as its smallest run shows it.
@@ -50,7 +53,7 @@ func Wants(run *history.Run, report checker.Report) []Want {
 func involved(run *history.Run, a checker.Anomaly) (functions []string) {
 	for _, o := range operations(run.History, a.Ops) {
 		if o.Type == history.OK {
-			functions = lists.AddOnce(functions, o.F)
+			functions = lists.AddOnce(functions, lastwrite.FunctionOf(o))
 		}
 	}
 	if !slices.ContainsFunc(functions, func(f string) bool { return !run.Test.IsRead(f) }) {
@@ -68,6 +71,9 @@ func (w Want) is(symptoms []Symptom, violated []guarantee.Violation) bool {
 	like := slices.ContainsFunc(symptoms, func(s Symptom) bool {
 		return s.Like(w.Symptom) && (s.namesLoss() || !w.namesLoss()) || w.Function != "" && s.Violation == w.Violation && (s.Function == w.Function || s.Detail == w.Detail)
 	})
+	if slices.ContainsFunc(violated, func(v guarantee.Violation) bool { return v.Guarantee == w.Breaks && v.Faults&w.Without != 0 }) {
+		return false
+	}
 	if w.Breaks == "" || w.family() != wrongData || len(violated) == 0 {
 		return like
 	}
@@ -143,13 +149,21 @@ func Judge(run *history.Run, report checker.Report, wanted ...Want) (_ tally.Res
 
 // whyUntested says which of the failure's operations have never succeeded in a run, or returns "".
 func (w Want) whyUntested(run *history.Run, report checker.Report) string {
-	for _, f := range w.Involves {
-		if !slices.ContainsFunc(run.History, func(op history.Op) bool { return op.F == f && op.Type == history.OK }) {
-			return fmt.Sprintf("No %s ever succeeded.", f)
+	ops, _ := run.History.Operations() // the checkers report a malformed history
+	if len(w.Involves) == 0 {
+		if stats, ran := resultOf(report, "stats"); ran && stats.Verdict != checker.Valid {
+			return prose.Lead(stats.Summary)
+		}
+		if slices.ContainsFunc(ops, func(o history.Operation) bool {
+			return lastwrite.FunctionOf(o) == lastwrite.Create && !lastwrite.Mismatched(o)
+		}) {
+			w.Involves = []string{lastwrite.Create} // that checker counts it as a cas
 		}
 	}
-	if stats, ran := resultOf(report, "stats"); len(w.Involves) == 0 && ran && stats.Verdict != checker.Valid {
-		return prose.Lead(stats.Summary)
+	for _, f := range w.Involves {
+		if !slices.ContainsFunc(ops, func(o history.Operation) bool { return o.Type == history.OK && lastwrite.FunctionOf(o) == f }) {
+			return fmt.Sprintf("No %s ever succeeded.", f)
+		}
 	}
 	return ""
 }

@@ -16,7 +16,7 @@ func violating(name, kind string, g history.Guarantee) checker.Result {
 // addAndList returns a run with an add that ends in some way, and a successful list.
 func addAndList(dir string, add history.Type) *history.Run {
 	return &history.Run{Dir: dir, Test: history.Test{Nodes: 2, Reads: []string{"list"}}, History: history.History{
-		{Type: history.Invoke, F: "add"}, {Type: add, F: "add"}, {Type: history.Invoke, F: "list"}, {Type: history.OK, F: "list"},
+		{Type: history.Invoke, F: "add"}, {Index: 1, Type: add, F: "add"}, {Index: 2, Type: history.Invoke, F: "list"}, {Index: 3, Type: history.OK, F: "list"},
 	}}
 }
 
@@ -45,6 +45,23 @@ func TestAPassNeedsEvidenceAndAFailureTheSameGuarantee(t *testing.T) {
 		wanted := Wants(addAndList("", history.OK), checker.NewReport([]checker.Result{c.wanted}, nil))
 		if got, why := Judge(addAndList("", c.add), checker.NewReport(c.results, nil), wanted...); got != c.want {
 			t.Errorf("case %d: got %d (%s), want %d", i, got, why, c.want)
+		}
+	}
+}
+
+func TestAnOrdinaryCasIsNoEvidenceAboutCreate(t *testing.T) {
+	cas := func(value string, outcome history.Type) history.History {
+		return history.History{{Type: history.Invoke, F: "cas", Value: []byte(value)}, {Type: outcome, F: "cas", Value: []byte(value)}}
+	}
+	for outcome, want := range map[history.Type]tally.Result{history.OK: tally.Passed, history.Fail: tally.Untested} {
+		run := &history.Run{History: append(cas("[1,2]", history.OK), cas("[null,1]", outcome)...)}
+		for i := range run.History {
+			run.History[i].Index = i
+		}
+		for _, w := range []Want{{}, {Involves: []string{"create"}}} {
+			if got, why := Judge(run, checker.Report{Verdict: checker.Valid}, w); got != want {
+				t.Errorf("a create that ends with %v gives %d for %+v: %s", outcome, got, w, why)
+			}
 		}
 	}
 }
