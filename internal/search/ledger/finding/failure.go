@@ -183,7 +183,7 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 		if shrunk := recorded(run.Dir, s.Symptom); shrunk.Checker != "" {
 			shrunk.Violates = withShrunk(f.Violates, Violations(shrunk))
 			f = shrunk
-			f.Source = cmp.Or(sourceOf(filepath.Join(run.Dir, f.Shrunk), f), f.Source)
+			f.Source = cmp.Or(sourceOf(filepath.Join(run.Dir, f.Shrunk), f.Cause), f.Source)
 			if f.Also = s.also; f.Like(s.Symptom) {
 				f.Symptom = s.Symptom
 			}

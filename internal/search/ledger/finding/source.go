@@ -13,8 +13,8 @@ import (
 
 // sourceOf returns the best clue with a source line that the shrunk run in a directory has, as a
 // sentence, or "". A file call says the most, since code often differs only as a consequence.
-func sourceOf(dir string, f Failure) string {
-	c, cause, crashed := difference.Load(dir), f.Cause, f.stops() || slices.ContainsFunc(f.Faults, func(x Fault) bool { return x.kills() || x.failsCall() })
+func sourceOf(dir string, cause *Cause) string {
+	c := difference.Load(dir)
 	if c == nil {
 		return ""
 	}
@@ -27,8 +27,7 @@ func sourceOf(dir string, f Failure) string {
 	}
 	for _, kind := range []string{history.CalledFile, history.HeldThread, history.RanCode} {
 		if d, ok := lists.Find(c.Differences, func(d difference.Difference) bool {
-			restarts := kind == history.CalledFile && d.Outcome == "" && crashed // any recovery makes its calls
-			return d.Kind == kind && !d.Missing && !restarts && slices.ContainsFunc(d.Frames, func(f history.Frame) bool { return f.Line != "" })
+			return d.Kind == kind && !d.Missing && slices.ContainsFunc(d.Frames, func(f history.Frame) bool { return f.Line != "" })
 		}); ok && kind == history.CalledFile {
 			return "The failing runs made this " + d.String() + "."
 		} else if ok {
