@@ -179,13 +179,14 @@ func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b fi
 		} else if ran > 2*counted {
 			b.Obstacle = e.WhySkipped("the base build")
 		}
-		switch c.save(b); {
-		case before.Origin == "":
-			return c.pool.Spent()-began >= firstCost || ran >= triesPerFailure*(1+b.Own.Failed)
-		case b.Own.Failed >= 4*(1+b.Base.Failed): // the answer is near
-			return time.Duration(b.Cost) >= 2*finalCost
+		patience := time.Duration(1)
+		if b.Own.Failed >= 4*(1+b.Base.Failed) { // the answer is near
+			patience = 2
 		}
-		return time.Duration(b.Cost) >= finalCost || ran >= triesPerFailure*(2+counted)
+		if c.save(b); before.Origin == "" {
+			return c.pool.Spent()-began >= patience*firstCost || ran >= triesPerFailure*(1+b.Own.Failed)
+		}
+		return time.Duration(b.Cost) >= patience*finalCost || ran >= triesPerFailure*(2+counted)
 	})
 	return b, err
 }

@@ -58,9 +58,7 @@ func (b Builds) milder(pattern history.Test, held bool) (all []history.Test) {
 		all = append(all, intact)
 	}
 	if plain := b.plain(pattern); held || !maps.Equal(plain.Options, pattern.Options) {
-		later := plain // it has other operations anyway, so one seed may miss the bug
-		later.Seed = runspec.LaterSeed(plain, 1)
-		all = append(all, plain, later)
+		all = append(all, plain)
 	}
 	return all
 }

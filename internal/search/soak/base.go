@@ -31,18 +31,14 @@ func (s *Soak) nextComparison() (job, bool) {
 	if ledger.Base(s.Record) == "" || s.blamed() || s.Record.Build.Mixed != "" || s.grace.Err() != nil {
 		return job{}, false
 	}
-	open := lists.Filter(ledger.Uncompared(s.Record, !s.wanted()), func(p ledger.Place) bool {
-		return s.shrinkingOf(p.Run) < 0 && (!s.looksOld(p) || !s.wanted() || ledger.ComparedShare(s.Record) < oldShare)
-	})
-	if p, ok := lists.Find(open, func(p ledger.Place) bool { return s.failureAt(p).Baseline.Origin == "" }); ok {
-		return s.compareJob(p), true
-	}
-	slices.SortStableFunc(open, func(a, b ledger.Place) int { return cmp.Compare(s.run(a.Run).Cost, s.run(b.Run).Cost) })
-	p, ok := lists.Find(open, s.isWorthDeciding)
-	if !ok {
+	open := lists.Filter(ledger.Uncompared(s.Record, !s.wanted()), func(p ledger.Place) bool { return s.shrinkingOf(p.Run) < 0 && s.urgency(p) > 0 })
+	if len(open) == 0 {
 		return job{}, false
 	}
-	if run := s.run(p.Run); len(run.Failures) > 0 && !slices.Contains(run.Tried, p.Index) && !run.Failures[p.Index].Minimal {
+	p := slices.MaxFunc(open, func(a, b ledger.Place) int {
+		return cmp.Or(cmp.Compare(s.urgency(a), s.urgency(b)), cmp.Compare(s.run(b.Run).Cost, s.run(a.Run).Cost))
+	})
+	if run := s.run(p.Run); s.failureAt(p).Baseline.Origin != "" && len(run.Failures) > 0 && !slices.Contains(run.Tried, p.Index) && !run.Failures[p.Index].Minimal {
 		return s.shrinkJob(shrinking{Place: p, budget: budgetFor(run, 0), decides: true, compares: true}), true
 	}
 	return s.compareJob(p), true
@@ -61,16 +57,25 @@ func (s *Soak) looksOld(p ledger.Place) bool {
 	})
 }
 
-// isWorthDeciding reports whether it is time for the final comparison of a failure. One that is
-// rare or looks like an old bug waits for the end of the search, which may yet find a clearer case.
-// After a few comparisons without a result, the verdict is unknown anyway.
-func (s *Soak) isWorthDeciding(p ledger.Place) bool {
+// urgency says how soon a failure should be compared, or is 0 if it should wait. One that the
+// change clearly has more often comes first. One that is rare or looks like an old bug waits for
+// the end of the search, which may yet find a clearer case.
+func (s *Soak) urgency(p ledger.Place) float64 {
 	all, _ := s.Record.AllFailures()
-	if lists.Count(all, func(f finding.Failure) bool { return f.Baseline.Final && f.Baseline.Origin == finding.OriginUnknown }) >= maxAttempts {
-		return false
-	}
+	undecided := lists.Count(all, func(f finding.Failure) bool { return f.Baseline.Final && f.Baseline.Origin == finding.OriginUnknown })
 	b := s.failureAt(p).Baseline
-	return b.Own.Failed > b.Base.Failed+1 || !s.looksOld(p) && b.Own.Failed > b.Base.Failed || !s.wanted()
+	lead := float64(b.Own.Failed-b.Base.Failed) / float64(b.Own.Tries+1)
+	switch {
+	case b.Origin != "" && undecided >= maxAttempts: // the verdict is unknown anyway
+		return 0
+	case b.Own.Failed > b.Base.Failed+1:
+		return 3 + lead
+	case b.Origin == "" && (!s.wanted() || !s.looksOld(p) || ledger.ComparedShare(s.Record) < oldShare):
+		return 3
+	case !s.wanted() || lead > 0 && !s.looksOld(p):
+		return 1 + lead
+	}
+	return 0
 }
 
 // compareJob returns the job that tries a failure on the base build.
