@@ -210,5 +210,8 @@ func (c Counts) WhySkipped(build string) string {
 	if 2*c.misses > c.OfBuild.Skipped {
 		return fmt.Sprintf("In %d of %s, %s never %s, which the failure needs.", c.misses, tries(c.OfBuild.All()), build, c.missed)
 	}
+	if hidden := c.results[tally.Hidden]; 2*hidden > c.OfBuild.Skipped {
+		return fmt.Sprintf("In %d of %s, %s had no verdict on this failure; another bug may hide it. %s", hidden, tries(c.OfBuild.All()), build, c.why)
+	}
 	return fmt.Sprintf("In %d of %s, %s was not put to the test. %s", c.OfBuild.Skipped, tries(c.OfBuild.All()), build, c.why)
 }

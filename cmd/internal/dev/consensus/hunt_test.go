@@ -25,13 +25,17 @@ func (d defect) shows(on []string) bool { return len(without(d.needs, on...)) ==
 // A fake is a tester with known answers. All mutants that are on are infected in a failed run.
 type fake struct {
 	defects        []defect
-	alarmSeed      int // with which a run fails although no mutant is infected
+	alarmSeed      int      // with which a run fails although no mutant is infected
+	blocking       []string // together, they keep the server from starting
 	soaks, repeats int
 	cpu            time.Duration
 }
 
 func (f *fake) soak(_ context.Context, s search) (soaked, error) {
 	f.soaks++
+	if len(f.blocking) > 0 && len(without(f.blocking, s.On...)) == 0 {
+		return soaked{Blocking: f.blocking}, nil
+	}
 	result := soaked{CPU: s.Limit}
 	for i, d := range f.defects {
 		if d.shows(s.On) && d.after <= result.CPU && !(d.stalls && s.Patient) {
@@ -140,5 +144,16 @@ func TestMutantsThatFailOnlyTogetherAreSeparated(t *testing.T) {
 	h := &hunt{tester: f}
 	if found := huntLetters(t, h); len(found) != 0 || !slices.Equal(h.deferred, []string{"n"}) || f.soaks != 3 {
 		t.Errorf("found %v and deferred %v in %d soaks, want nothing and n in three", found, h.deferred, f.soaks)
+	}
+}
+
+func TestMutantsThatBlockAServerTogetherAreStillHunted(t *testing.T) {
+	f := &fake{blocking: []string{"c", "h"}}
+	want := map[string]time.Duration{"c": time.Second, "h": 2 * time.Second, "m": 3 * time.Second}
+	for id, after := range want {
+		f.defects = append(f.defects, defect{needs: []string{id}, after: after})
+	}
+	if got := huntLetters(t, &hunt{tester: f}); !maps.Equal(got, want) {
+		t.Errorf("found %v, want %v", got, want)
 	}
 }
