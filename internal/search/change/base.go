@@ -17,7 +17,6 @@ import (
 	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
-	"rift/nemesis"
 )
 
 // Builds are those that a soak of a store runs.
@@ -62,6 +61,12 @@ type comparison struct {
 	original history.Test
 	wanted   finding.Want
 	save     func(finding.Baseline)
+
+	diverged history.Duration // when the run's replicas did, or 0
+	// suspects lists the functions in which a rare failure may need holds. The tries use them while
+	// probing is set.
+	suspects []string
+	probing  bool
 }
 
 // Compare tries a run's failure on the base build: with the same seed, and if that passes, with
@@ -71,7 +76,7 @@ type comparison struct {
 // If the base has the failure too, milder lists tests that may show a new bug behind the old one.
 // The error is that of the context.
 func (b Builds) Compare(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Failure, save func(finding.Baseline)) (result finding.Baseline, milder []history.Test, err error) {
-	c := comparison{Builds: b, pool: p, original: run.Test, save: save}
+	c := comparison{Builds: b, pool: p, original: run.Test, save: save, diverged: history.Duration(replay.Diverged(run))}
 	c.original.Brief.Known, c.wanted = nil, f.Want()
 	// An old bug that takes a crash does not excuse a failure that came before any.
 	c.wanted.Without = (faultclass.OfFiles | faultclass.SetOf(faultclass.Crashes)) &^ finding.Violations(f)[0].Faults.Widened()
@@ -106,6 +111,7 @@ func (c *comparison) compare(ctx context.Context, run *history.Run) (result find
 		}
 	}
 	if err == nil {
+		c.suspects = mostHeld(run, same.Run)
 		result, err = c.measure(ctx, f.Baseline)
 	}
 	if err != nil || !result.Blames() || c.held() == nil {
@@ -148,25 +154,6 @@ func usesOtherFiles(run, other *history.Run) bool {
 	})
 }
 
-// Timing implements [fix.Subject]. Every other try leaves out the time before the first fault. The
-// rest generate their faults anew if the run did, since the recorded ones may hit the wrong nodes.
-func (c *comparison) Timing(n int, onBase bool) (history.Test, error) {
-	const leadIn = history.Duration(1500 * time.Millisecond)
-	t, err := c.tries.Timing(n, onBase)
-	faults, _ := nemesis.Expand(t.Plan, t.Seed, time.Duration(t.Time)) // it has run
-	if generated := c.original; n%2 == 0 && generated.Plan == "" && len(generated.Nemesis) > 0 {
-		generated.Seed, generated.Branch = t.Seed, nil
-		t = generated
-	} else if n%2 == 1 && len(faults) > 0 && t.Ops == nil {
-		cut := max(0, slices.Min(lists.Map(faults, func(f history.PlannedFault) history.Duration { return f.At }))-leadIn)
-		t.Plan, t.Time = nemesis.Text(lists.Map(faults, func(f history.PlannedFault) history.PlannedFault { f.At -= cut; return f })), t.Time-cut
-	}
-	if onBase {
-		t = c.ForBase(t)
-	}
-	return t, err
-}
-
 // measure continues with tries on both builds until they decide, or are unlikely to.
 func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b finding.Baseline, err error) {
 	e := fix.Experiment{Subject: c, Pool: c.pool, Build: c.Base, Control: &c.Own, Earlier: fix.Counts{OfBuild: before.Base, OfControl: before.Own}}
@@ -179,6 +166,7 @@ func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b fi
 		} else if ran > 2*counted {
 			b.Obstacle = e.WhySkipped("the base build")
 		}
+		c.probing = b.Own.Failed == 0 && b.Own.Tries >= triesBeforeProbes
 		patience := time.Duration(1)
 		if b.Own.Failed >= 4*(1+b.Base.Failed) { // the answer is near
 			patience = 2

@@ -40,13 +40,15 @@ func newTries(p *trial.Pool, pattern history.Test, f finding.Failure, w finding.
 // sourceLine matches a place in an interpreted program, which any edit may move.
 var sourceLine = regexp.MustCompile(`:\d+$`)
 
-// held returns the functions in which the tries hold threads, or nil if they name none.
+// held returns the functions in which the tries hold threads, or nil if they name none. Shrinking
+// that has run out of time leaves many, and holds in all of those would keep a store from serving.
 func (t *tries) held() []string {
+	const few = 4
 	held := t.failure.Held
 	if c := t.failure.Cause; c != nil && c.Race != "" {
 		held = []string{c.Race}
 	}
-	if t.anywhere || slices.ContainsFunc(held, sourceLine.MatchString) {
+	if t.anywhere || len(held) > few || slices.ContainsFunc(held, sourceLine.MatchString) {
 		return nil
 	}
 	return held

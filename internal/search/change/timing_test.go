@@ -1,0 +1,58 @@
+package change
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"rift/harness/history"
+	"rift/internal/base/lists"
+	"rift/internal/search/ledger/finding"
+)
+
+func heldAt(places string) *history.Run {
+	return &history.Run{Holds: lists.Map(strings.Fields(places), func(p string) history.Hold { return history.Hold{Place: p} })}
+}
+
+func TestSuspectsAreFunctionsOfBothBuilds(t *testing.T) {
+	run := heldAt("wake-ups wake-ups wake-ups added+0x1 added+0x1 added+0x1 get+0x4 save+0x2 save+0x8 kv.py:7")
+	if got := mostHeld(run, heldAt("wake-ups get+0x5 removed+0x1 save+0x2 kv.py:7")); !slices.Equal(got, []string{"save", "get"}) {
+		t.Errorf("got %v, want save and get", got)
+	}
+}
+
+func TestTheTriesOfARareRace(t *testing.T) {
+	test := history.Test{
+		Nodes: 3, Engine: history.Native, Time: history.Duration(12 * time.Second),
+		Plan: "at 4s kill leader for 1s\nat 10s kill leader for 1s\n",
+	}
+	unfinished := finding.Failure{Held: strings.Fields("a b c d e f")}
+	all, err := newTries(nil, test, unfinished, finding.Want{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &comparison{tries: all, original: test, diverged: history.Duration(5 * time.Second), suspects: []string{"get", "save"}}
+	holds := func() (all []string) {
+		for n := 1; n <= 4; n++ {
+			try, err := c.Timing(n, false)
+			if err != nil {
+				t.Fatal(err)
+			}
+			all = append(all, strings.Join(try.Holds, ","))
+		}
+		return all
+	}
+	if first, _ := c.Timing(1, false); first.Time != history.Duration(4*time.Second) || strings.Count(first.Plan, "kill") != 1 {
+		t.Errorf("the short try takes %v, with\n%s", first.Time, first.Plan)
+	}
+	if got := holds(); !slices.Equal(got, []string{"", "", "", ""}) {
+		t.Errorf("the first tries hold threads in %q, want anywhere", got)
+	}
+	if c.probing = true; !slices.Equal(holds(), []string{"save", "get", "save", ""}) {
+		t.Errorf("the probes hold threads in %q", holds())
+	}
+	if c.Narrow(&history.Run{Test: history.Test{Holds: []string{"save"}}}); !slices.Equal(holds(), []string{"save", "save", "save", "save"}) {
+		t.Errorf("after a failure, the tries hold threads in %q, want save", holds())
+	}
+}
