@@ -77,7 +77,7 @@ func TestAComparisonStopsOnceTheAnswerIsKnown(t *testing.T) {
 		{sim, "f", "pppf", NotFixed, 4, "the new one 1 of 4"},
 		{sim, "f", "op", FixedBut, 8, "another violation in 1 of 8 tries"},
 		{sim, "f", "o", OtherViolation, 6, "another violation in 6 of 6 tries"},
-		{sim, "f", "?", Unknown, 6, "In 6 of 6 tries, the new build was not put to the test"},
+		{sim, "f", "?", Unknown, 6, "The new build has no verdict in 6 of 6 tries"},
 		{sim, "f", "h", Unknown, 6, "final reads fail with other timing"},
 		{sim, "f", "php", Unknown, 21, "final reads fail with other timing"},
 		{sim, "f", "hf", NotFixed, 2, "the new one 1 of 1"},

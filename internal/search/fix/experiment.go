@@ -7,6 +7,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/prose"
 	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
@@ -210,8 +211,9 @@ func (c Counts) WhySkipped(build string) string {
 	if 2*c.misses > c.OfBuild.Skipped {
 		return fmt.Sprintf("In %d of %s, %s never %s, which the failure needs.", c.misses, tries(c.OfBuild.All()), build, c.missed)
 	}
-	if hidden := c.results[tally.Hidden]; 2*hidden > c.OfBuild.Skipped {
-		return fmt.Sprintf("In %d of %s, %s had no verdict on this failure; another bug may hide it. %s", hidden, tries(c.OfBuild.All()), build, c.why)
+	text := fmt.Sprintf("%s has no verdict in %d of %s", prose.Capitalize(build), c.OfBuild.Skipped, tries(c.OfBuild.All()))
+	if 2*c.results[tally.Hidden] > c.OfBuild.Skipped {
+		text += ", so it may have this failure, and another bug may hide it"
 	}
-	return fmt.Sprintf("In %d of %s, %s was not put to the test. %s", c.OfBuild.Skipped, tries(c.OfBuild.All()), build, c.why)
+	return text + ". " + c.why
 }

@@ -154,7 +154,7 @@ func (c Case) shownBy(report checker.Report) bool {
 
 // A Failure is the error of a case that must have no violation, and has not passed.
 type Failure struct {
-	// Verdict is invalid if it had a violation, and unknown if the build was not put to the test.
+	// Verdict is invalid if it had a violation, and unknown if too few tries had a verdict.
 	Verdict checker.Verdict
 	Reason  string
 	Dir     string // a run that shows it; may be empty
