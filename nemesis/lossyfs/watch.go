@@ -178,6 +178,10 @@ func (w *watched) Rename(cancel <-chan struct{}, in *fuse.RenameIn, from, to str
 }
 
 func (w *watched) Write(cancel <-chan struct{}, in *fuse.WriteIn, data []byte) (count uint32, status fuse.Status) {
+	// A write-back has no caller, and outlives a kill. Newer kernels name the thread that began it.
+	if in.WriteFlags&fuse.WRITE_CACHE != 0 && in.Pid != interceptedThread {
+		in.Pid = 0
+	}
 	c := newCall(CallWrite, cancel, &in.InHeader, "")
 	c.offset, c.size = int64(in.Offset), len(data)
 	if len(data) > 1 && in.WriteFlags&fuse.WRITE_CACHE == 0 && in.Flags&unix.O_DIRECT == 0 {
