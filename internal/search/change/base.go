@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -63,10 +64,10 @@ type comparison struct {
 	save     func(finding.Baseline)
 
 	diverged history.Duration // when the run's replicas did, or 0
-	// suspects lists the functions in which a rare failure may need holds. The tries use them while
-	// probing is set.
-	suspects []string
-	probing  bool
+	// suspects lists the functions in which a rare failure may need holds. The tries use them from
+	// number firstProbe on, unless that is 0.
+	suspects   []string
+	firstProbe int
 }
 
 // Compare tries a run's failure on the base build: with the same seed, and if that passes, with
@@ -111,7 +112,7 @@ func (c *comparison) compare(ctx context.Context, run *history.Run) (result find
 		}
 	}
 	if err == nil {
-		c.suspects = mostHeld(run, same.Run)
+		c.suspects = suspectsOf(run, same.Run)
 		result, err = c.measure(ctx, f.Baseline)
 	}
 	if err != nil || !result.Blames() || c.held() == nil {
@@ -166,7 +167,11 @@ func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b fi
 		} else if ran > 2*counted {
 			b.Obstacle = e.WhySkipped("the base build")
 		}
-		c.probing = b.Own.Failed == 0 && b.Own.Tries >= triesBeforeProbes
+		if b.Own.Failed > 0 {
+			c.firstProbe = 0
+		} else if b.Own.Tries >= triesBeforeProbes {
+			c.firstProbe = cmp.Or(c.firstProbe, b.Base.All()+1)
+		}
 		patience := time.Duration(1)
 		if b.Own.Failed >= 4*(1+b.Base.Failed) { // the answer is near
 			patience = 2

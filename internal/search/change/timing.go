@@ -13,16 +13,16 @@ import (
 
 // If the change passes its first tries, the failure may be a race that random holds seldom open.
 // Three of four further tries then hold threads only in one of the most likely functions.
-const triesBeforeProbes, maxSuspects = 6, 5
+const triesBeforeProbes = 6
 
 // Timing implements [fix.Subject]. Every other try is a short one. The rest generate their faults
 // anew if the run did, since the recorded ones may hit the wrong nodes.
 func (c *comparison) Timing(n int, onBase bool) (history.Test, error) {
 	t, err := c.tries.Timing(n, onBase)
-	switch generated := c.original; {
-	case c.probes() && n%4 != 0:
+	switch generated, nth := c.original, n-c.firstProbe; {
+	case c.probes() && nth%4 != 3:
 		t = c.short(t)
-		t.Holds = []string{c.suspects[n%len(c.suspects)]}
+		t.Holds = []string{c.suspects[(nth-nth/4)%len(c.suspects)]}
 	case n%2 == 1 || c.held() != nil && !generated.NamesHolds():
 		t = c.short(t)
 	case generated.Plan == "" && len(generated.Nemesis) > 0:
@@ -36,7 +36,7 @@ func (c *comparison) Timing(n int, onBase bool) (history.Test, error) {
 }
 
 func (c *comparison) probes() bool {
-	return c.probing && len(c.suspects) > 0 && c.held() == nil && !c.anywhere
+	return c.firstProbe > 0 && len(c.suspects) > 0 && c.held() == nil && !c.anywhere
 }
 
 // Narrow implements [fix.Subject]. Once the holds in a suspect have made the change fail, all tries
@@ -70,21 +70,31 @@ func (c *comparison) short(t history.Test) history.Test {
 	return t
 }
 
-// mostHeld returns the functions in which a run had the most holds, since any one hold is as likely
-// as another to have caused its failure. The base's run, which may be nil, must have them too.
-func mostHeld(run, ofBase *history.Run) (functions []string) {
+// suspectsOf returns the functions to probe for a run's race, with the likeliest ones several times.
+// The base's run, which may be nil, must have had holds in them too.
+//
+// Any one hold may have caused the failure. But a race in code that many threads run is seldom
+// rare, and holds there stall the store. So functions are ranked by their holds per thread.
+func suspectsOf(run, ofBase *history.Run) (suspects []string) {
 	if ofBase == nil {
 		return nil
 	}
-	counts := make(map[string]int)
+	holds, threads := make(map[string]float64), make(map[string][]int)
 	for _, h := range run.Holds {
-		counts[replay.HeldFunction(h.Place)]++
+		name := replay.HeldFunction(h.Place)
+		holds[name]++
+		threads[name] = lists.AddOnce(threads[name], h.Thread)
 	}
+	var ranked []string
 	for _, h := range ofBase.Holds {
-		if name := replay.HeldFunction(h.Place); counts[name] > 0 && name != history.WakeUps && !sourceLine.MatchString(name) {
-			functions = lists.AddOnce(functions, name)
+		if name := replay.HeldFunction(h.Place); holds[name] > 0 && name != history.WakeUps && !sourceLine.MatchString(name) {
+			ranked = lists.AddOnce(ranked, name)
 		}
 	}
-	slices.SortStableFunc(functions, func(a, b string) int { return cmp.Compare(counts[b], counts[a]) })
-	return functions[:min(len(functions), maxSuspects)]
+	perThread := func(name string) float64 { return holds[name] / float64(len(threads[name])) }
+	slices.SortStableFunc(ranked, func(a, b string) int { return cmp.Compare(perThread(b), perThread(a)) })
+	for _, n := range []int{4, 8, 16} {
+		suspects = append(suspects, ranked[:min(n, len(ranked))]...)
+	}
+	return suspects
 }

@@ -17,7 +17,11 @@ func heldAt(places string) *history.Run {
 
 func TestSuspectsAreFunctionsOfBothBuilds(t *testing.T) {
 	run := heldAt("wake-ups wake-ups wake-ups added+0x1 added+0x1 added+0x1 get+0x4 save+0x2 save+0x8 kv.py:7")
-	if got := mostHeld(run, heldAt("wake-ups get+0x5 removed+0x1 save+0x2 kv.py:7")); !slices.Equal(got, []string{"save", "get"}) {
+	for thread := range 5 { // it has more holds than save, but fewer for each thread
+		run.Holds = append(run.Holds, history.Hold{Place: "get+0x4", Thread: 1 + thread})
+	}
+	got := suspectsOf(run, heldAt("wake-ups get+0x5 removed+0x1 save+0x2 kv.py:7"))
+	if !slices.Equal(lists.AddOnce(nil, got...), []string{"save", "get"}) {
 		t.Errorf("got %v, want save and get", got)
 	}
 }
@@ -49,7 +53,7 @@ func TestTheTriesOfARareRace(t *testing.T) {
 	if got := holds(); !slices.Equal(got, []string{"", "", "", ""}) {
 		t.Errorf("the first tries hold threads in %q, want anywhere", got)
 	}
-	if c.probing = true; !slices.Equal(holds(), []string{"save", "get", "save", ""}) {
+	if c.firstProbe = 1; !slices.Equal(holds(), []string{"get", "save", "get", ""}) {
 		t.Errorf("the probes hold threads in %q", holds())
 	}
 	if c.Narrow(&history.Run{Test: history.Test{Holds: []string{"save"}}}); !slices.Equal(holds(), []string{"save", "save", "save", "save"}) {
