@@ -112,9 +112,13 @@ func everyNodeAsked(h history.History, nodes int) bool {
 // outagesIn returns the times in a fault-free interval in which operations are known to have
 // failed: each until the invocation of the last one before a success. If the interval follows a
 // heal, the first begins with it. open reports whether no success ends the last.
+//
+// A long time without any request ends an outage too. The next requests may fail only because a
+// fault before it has closed their connections.
 func (c Recovery) outagesIn(ops []history.Operation, in interval, healed bool) (all []recoveryTime, open bool) {
 	t, begun, counts := recoveryTime{from: in.from}, healed, healed
-	served := in.from // when the latest success ended
+	served, asked := in.from, in.from // when the latest success ended, and the latest request
+	longPause := max(2*time.Second, c.Within/4)
 	end := func() bool {
 		// An exit has its own rules, and nothing restarts the node before the next fault.
 		counts = counts && t.took > 0 && !(t.unprovoked && slices.ContainsFunc(c.Exits, func(e history.NodeExit) bool {
@@ -129,6 +133,11 @@ func (c Recovery) outagesIn(ops []history.Operation, in interval, healed bool) (
 		if o.Invoked >= in.to {
 			break
 		}
+		if o.Invoked-longPause > asked {
+			end()
+			begun, counts = false, false
+		}
+		asked = max(asked, o.Completed)
 		switch {
 		case answered(o) && o.Completed > in.from:
 			end()

@@ -51,6 +51,30 @@ func TestTheStatedRecoveryTimeHolds(t *testing.T) {
 	}
 }
 
+// TestIdleClientsShowNoOutage has clients that send nothing from a kill at 1 s until 10 s.
+func TestIdleClientsShowNoOutage(t *testing.T) {
+	const s = time.Second
+	for served, want := range map[time.Duration]verdict.Verdict{11 * s: verdict.Valid, 18 * s: verdict.Invalid} {
+		var h timed
+		back := &history.Recovery{Served: true}
+		for at := time.Duration(0); at < 20*s; at += history.SpareInterval {
+			switch back.Spare = append(back.Spare, at); {
+			case at < s || at >= served:
+				h.add(at, "read", "", "n1", history.OK)
+			case at >= 10*s:
+				h.add(at, "read", "", "n1", history.Fail)
+			}
+		}
+		r := Recovery{
+			Phases:   []history.Phase{{Name: history.MainPhase, End: 20 * s}, {Name: history.QuiescePhase, Start: 20 * s, Recovery: back}},
+			Evidence: faultOn(1, "kill", "n1", 1, 2), Within: 5 * s, Survives: []string{"kill"}, Nodes: 1,
+		}.Check(t.Context(), h.History)
+		if r.Verdict != want {
+			t.Errorf("served from %s on: %s, want %s: %s", served, r.Verdict, want, r.Summary)
+		}
+	}
+}
+
 func TestCatchingUpIsNotASlowRecovery(t *testing.T) {
 	const s = time.Second
 	for backlog, want := range map[time.Duration]verdict.Verdict{76 * s: verdict.Unknown, 10 * s: verdict.Invalid} {
