@@ -1,7 +1,6 @@
 package change
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -27,6 +26,8 @@ type Builds struct {
 	// Added lists the system's options that the base lacks, and Varied those with a range from
 	// which the soak picks.
 	Added, Varied []string
+	// Races lists the functions in which holds have made the base fail.
+	Races []string
 }
 
 // ForBase returns a test as the base build can run it.
@@ -68,6 +69,8 @@ type comparison struct {
 	// number firstProbe on, unless that is 0.
 	suspects   []string
 	firstProbe int
+	// chosenAt is how many tries had passed on the change when one failed with a suspect's holds.
+	passed, chosenAt int
 }
 
 // Compare tries a run's failure on the base build: with the same seed, and if that passes, with
@@ -112,7 +115,7 @@ func (c *comparison) compare(ctx context.Context, run *history.Run) (result find
 		}
 	}
 	if err == nil {
-		c.suspects = suspectsOf(run, same.Run)
+		c.suspects = suspectsOf(run, same.Run, c.Races)
 		result, err = c.measure(ctx, f.Baseline)
 	}
 	if err != nil || !result.Blames() || c.held() == nil {
@@ -162,16 +165,15 @@ func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b fi
 	err = e.Run(ctx, finalTries, func() bool {
 		b = finding.Baseline{Origin: origins[tally.OfBase(e.OfBuild, e.OfControl)], Own: e.OfControl, Base: e.OfBuild, Cost: before.Cost + history.Duration(c.pool.Spent())}
 		ran, counted := b.Base.All()-before.Base.All(), b.Base.Tries-before.Base.Tries
+		if failing := e.Example(tally.Failed); failing != nil && c.firstProbe > 0 && failing.NamesHolds() {
+			b.Race = failing.Holds[0]
+		}
 		if b.Origin != finding.OriginUnknown {
 			return true
 		} else if ran > 2*counted {
 			b.Obstacle = e.WhySkipped("the base build")
 		}
-		if b.Own.Failed > 0 {
-			c.firstProbe = 0
-		} else if b.Own.Tries >= triesBeforeProbes {
-			c.firstProbe = cmp.Or(c.firstProbe, b.Base.All()+1)
-		}
+		c.steer(b.Own, b.Base.All())
 		patience := time.Duration(1)
 		if b.Own.Failed >= 4*(1+b.Base.Failed) { // the answer is near
 			patience = 2

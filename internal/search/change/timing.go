@@ -7,13 +7,15 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
+	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 	"rift/nemesis"
 )
 
 // If the change passes its first tries, the failure may be a race that random holds seldom open.
-// Three of four further tries then hold threads only in one of the most likely functions.
-const triesBeforeProbes = 6
+// Three of four further tries then hold threads only in one of the most likely functions. If that
+// makes the change fail, all tries have those holds, until several in a row have passed.
+const triesBeforeProbes, passesToGiveUp = 6, 4
 
 // Timing implements [fix.Subject]. Every other try is a short one. The rest generate their faults
 // anew if the run did, since the recorded ones may hit the wrong nodes.
@@ -39,11 +41,20 @@ func (c *comparison) probes() bool {
 	return c.firstProbe > 0 && len(c.suspects) > 0 && c.held() == nil && !c.anywhere
 }
 
-// Narrow implements [fix.Subject]. Once the holds in a suspect have made the change fail, all tries
-// have those.
+// Narrow implements [fix.Subject].
 func (c *comparison) Narrow(failure *history.Run) {
-	if c.tries.Narrow(failure); c.probes() && failure.Test.NamesHolds() {
-		c.failure.Held = failure.Test.Holds
+	if c.tries.Narrow(failure); c.firstProbe > 0 && !c.anywhere && failure.Test.NamesHolds() {
+		c.failure.Held, c.chosenAt = failure.Test.Holds, c.passed
+	}
+}
+
+// steer decides on the holds of the next tries, given the change's tally after some.
+func (c *comparison) steer(own tally.Tally, done int) {
+	switch c.passed = own.Passed(); {
+	case c.firstProbe == 0 && own.Failed == 0 && own.Tries >= triesBeforeProbes && c.held() == nil:
+		c.firstProbe = done + 1
+	case c.firstProbe > 0 && c.held() != nil && c.passed-c.chosenAt >= passesToGiveUp:
+		c.failure.Held = nil
 	}
 }
 
@@ -74,8 +85,9 @@ func (c *comparison) short(t history.Test) history.Test {
 // The base's run, which may be nil, must have had holds in them too.
 //
 // Any one hold may have caused the failure. But a race in code that many threads run is seldom
-// rare, and holds there stall the store. So functions are ranked by their holds per thread.
-func suspectsOf(run, ofBase *history.Run) (suspects []string) {
+// rare, and holds there stall the store. So functions are ranked by their holds per thread, after
+// those of the base's known races.
+func suspectsOf(run, ofBase *history.Run, races []string) (suspects []string) {
 	if ofBase == nil {
 		return nil
 	}
@@ -93,8 +105,9 @@ func suspectsOf(run, ofBase *history.Run) (suspects []string) {
 	}
 	perThread := func(name string) float64 { return holds[name] / float64(len(threads[name])) }
 	slices.SortStableFunc(ranked, func(a, b string) int { return cmp.Compare(perThread(b), perThread(a)) })
-	for _, n := range []int{4, 8, 16} {
-		suspects = append(suspects, ranked[:min(n, len(ranked))]...)
+	known := lists.Filter(races, func(name string) bool { return slices.Contains(ranked, name) })
+	for _, n := range []int{0, 0, 4, 8, 16} {
+		suspects = slices.Concat(suspects, known, ranked[:min(n, len(ranked))])
 	}
 	return suspects
 }

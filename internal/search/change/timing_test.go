@@ -9,6 +9,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/search/ledger/finding"
+	"rift/internal/search/ledger/tally"
 )
 
 func heldAt(places string) *history.Run {
@@ -20,7 +21,11 @@ func TestSuspectsAreFunctionsOfBothBuilds(t *testing.T) {
 	for thread := range 5 { // it has more holds than save, but fewer for each thread
 		run.Holds = append(run.Holds, history.Hold{Place: "get+0x4", Thread: 1 + thread})
 	}
-	got := suspectsOf(run, heldAt("wake-ups get+0x5 removed+0x1 save+0x2 kv.py:7"))
+	base := heldAt("wake-ups get+0x5 removed+0x1 save+0x2 kv.py:7")
+	if got := suspectsOf(run, base, []string{"removed", "get"}); got[0] != "get" {
+		t.Errorf("got %v, want the known race in get first", got)
+	}
+	got := suspectsOf(run, base, nil)
 	if !slices.Equal(lists.AddOnce(nil, got...), []string{"save", "get"}) {
 		t.Errorf("got %v, want save and get", got)
 	}
@@ -53,10 +58,13 @@ func TestTheTriesOfARareRace(t *testing.T) {
 	if got := holds(); !slices.Equal(got, []string{"", "", "", ""}) {
 		t.Errorf("the first tries hold threads in %q, want anywhere", got)
 	}
-	if c.firstProbe = 1; !slices.Equal(holds(), []string{"get", "save", "get", ""}) {
+	if c.steer(tally.Tally{Tries: triesBeforeProbes}, 0); !slices.Equal(holds(), []string{"get", "save", "get", ""}) {
 		t.Errorf("the probes hold threads in %q", holds())
 	}
 	if c.Narrow(&history.Run{Test: history.Test{Holds: []string{"save"}}}); !slices.Equal(holds(), []string{"save", "save", "save", "save"}) {
 		t.Errorf("after a failure, the tries hold threads in %q, want save", holds())
+	}
+	if c.steer(tally.Tally{Failed: 1, Tries: 1 + triesBeforeProbes + passesToGiveUp}, 0); holds()[0] != "get" {
+		t.Errorf("after further passes, the tries hold threads in %q, want all suspects", holds())
 	}
 }

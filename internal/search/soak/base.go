@@ -38,7 +38,10 @@ func (s *Soak) nextComparison() (job, bool) {
 	p := slices.MaxFunc(open, func(a, b ledger.Place) int {
 		return cmp.Or(cmp.Compare(s.urgency(a), s.urgency(b)), cmp.Compare(s.run(b.Run).Cost, s.run(a.Run).Cost))
 	})
-	if run := s.run(p.Run); s.failureAt(p).Baseline.Origin != "" && len(run.Failures) > 0 && !slices.Contains(run.Tried, p.Index) && !run.Failures[p.Index].Minimal {
+	// In a cluster, any smaller run has other timing, so it cannot show a failure that never recurs.
+	f := s.failureAt(p)
+	mayShrink := f.Baseline.Origin != "" && (f.Nodes <= 1 || f.Baseline.Own.Failed > 0 || f.Baseline.Own.Tries == 0)
+	if run := s.run(p.Run); mayShrink && len(run.Failures) > 0 && !slices.Contains(run.Tried, p.Index) && !run.Failures[p.Index].Minimal {
 		return s.shrinkJob(shrinking{Place: p, budget: budgetFor(run, 0), decides: true, compares: true}), true
 	}
 	return s.compareJob(p), true
@@ -82,6 +85,9 @@ func (s *Soak) urgency(p ledger.Place) float64 {
 func (s *Soak) compareJob(p ledger.Place) job {
 	run, f := *s.run(p.Run), s.failureAt(p)
 	s.shrinking = append(s.shrinking, shrinking{Place: p, repeats: true, compares: true})
+	builds := *s.plan.Builds
+	all, _ := s.Record.AllFailures()
+	builds.Races = lists.AddOnce(nil, lists.Map(all, func(f finding.Failure) string { return f.Baseline.Race })...)
 	record := func(b finding.Baseline) error {
 		run := *s.run(p.Run)
 		run.Failures, run.Misbehaviour = slices.Clone(run.Failures), slices.Clone(run.Misbehaviour)
@@ -90,7 +96,7 @@ func (s *Soak) compareJob(p ledger.Place) job {
 	}
 	return job{purpose: "comparison", of: run, ends: afterGrace, do: func(ctx context.Context, pool *trial.Pool) func() error {
 		made := salvage(ctx, filepath.Join(s.folder(&run), f.Shrunk))
-		result, milder, interrupted := s.plan.Builds.Compare(ctx, pool, made.Run, f, func(b finding.Baseline) {
+		result, milder, interrupted := builds.Compare(ctx, pool, made.Run, f, func(b finding.Baseline) {
 			s.events <- func() error { return record(b) }
 		})
 		return func() error {

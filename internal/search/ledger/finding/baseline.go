@@ -24,6 +24,8 @@ type Baseline struct {
 	// Own and Base count the tries with other timing. There are none if the same seed has failed.
 	Own  tally.Tally `json:"own,omitzero"`
 	Base tally.Tally `json:"base,omitzero"`
+	// Race is the function in which threads were held when the base failed, if the tries named one.
+	Race string `json:"race,omitempty"`
 	// Obstacle is a sentence that says why the tries prove nothing, if their number does not.
 	Obstacle string `json:"obstacle,omitempty"`
 	// Cost is what the comparison has cost so far.
