@@ -22,7 +22,7 @@ const triesBeforeProbes, passesToGiveUp = 6, 4
 func (c *comparison) Timing(n int, onBase bool) (history.Test, error) {
 	t, err := c.tries.Timing(n, onBase)
 	switch generated, nth := c.original, n-c.firstProbe; {
-	case c.probes() && nth%4 != 3:
+	case c.firstProbe > 0 && len(c.suspects) > 0 && c.held() == nil && !c.anywhere && nth%4 != 3:
 		t = c.short(t)
 		t.Holds = []string{c.suspects[(nth-nth/4)%len(c.suspects)]}
 	case n%2 == 1 || c.held() != nil && !generated.NamesHolds():
@@ -35,10 +35,6 @@ func (c *comparison) Timing(n int, onBase bool) (history.Test, error) {
 		t = c.ForBase(t)
 	}
 	return t, err
-}
-
-func (c *comparison) probes() bool {
-	return c.firstProbe > 0 && len(c.suspects) > 0 && c.held() == nil && !c.anywhere
 }
 
 // Narrow implements [fix.Subject].

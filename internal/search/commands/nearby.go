@@ -101,16 +101,11 @@ func (f *Fix) Limits() fix.Limits {
 	if f.program.Check != "" {
 		return fix.Limits{Variations: math.MaxInt}
 	}
-	return fix.Limits{Tries: 300}
-}
-
-// Caveat implements [fix.Subject]. Unless a test must pass, a build that ends early looks like one
-// that is fixed.
-func (f *Fix) Caveat() string {
-	if f.program.Check != "" || !slices.Contains(f.bug.Tests, "") {
-		return ""
+	limits := fix.Limits{Tries: 300}
+	if slices.Contains(f.bug.Tests, "") {
+		limits.Caveat = "The failure names no test, so a build that skips the failing step may pass too. Check that the step still runs."
 	}
-	return "The failure names no test, so a build that skips the failing step may pass too. Check that the step still runs."
+	return limits
 }
 
 // Renew implements [fix.Subject].

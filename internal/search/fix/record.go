@@ -10,8 +10,8 @@ import (
 	"rift/internal/base/build"
 )
 
-// RecordFile is the file in a run directory that holds its [Record].
-const RecordFile = "fix.json"
+// recordFile is the file in a run directory that holds its [Record].
+const recordFile = "fix.json"
 
 // A Record is what the latest test of a fix has found out about a run.
 type Record struct {
@@ -27,15 +27,11 @@ type Record struct {
 
 // ReadRecord reads the record in a run directory.
 func ReadRecord(dir string) (r Record, err error) {
-	path := filepath.Join(dir, RecordFile)
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return r, err
+	b, err := os.ReadFile(filepath.Join(dir, recordFile))
+	if err == nil {
+		err = json.Unmarshal(b, &r)
 	}
-	if err := json.Unmarshal(b, &r); err != nil {
-		return Record{}, fmt.Errorf("%s: %w", path, err)
-	}
-	return r, nil
+	return r, err
 }
 
 // save writes the record of a test. own is the new build's run with the same seed, or nil.
@@ -47,7 +43,7 @@ func (c *Comparison) save(t *test, result Result, own *history.Run) {
 	if own != nil {
 		r.Exec = own.Test.Exec
 	}
-	if err := history.WriteJSON(filepath.Join(c.Run.Dir, RecordFile), r); err != nil { // nothing depends on it
+	if err := history.WriteJSON(filepath.Join(c.Run.Dir, recordFile), r); err != nil { // nothing depends on it
 		fmt.Fprintf(t.Pool.Err, "rift: warning: cannot save the result: %v\n", err)
 	}
 }

@@ -50,8 +50,8 @@ type Result struct {
 // result returns the result of the test, and saves the run that shows it; see [test.decide].
 func (t *test) result(ctx context.Context, wanted int) Result {
 	r := Result{Old: t.OfControl, New: t.OfBuild}
-	if r.Outcome, r.Reason = t.decide(wanted); r.Outcome == Fixed && t.Caveat() != "" {
-		r.Reason += " " + t.Caveat()
+	if r.Outcome, r.Reason = t.decide(wanted); r.Outcome == Fixed && t.Limits().Caveat != "" {
+		r.Reason += " " + t.Limits().Caveat
 	}
 	shown := t.examples[tally.Hidden]
 	if r.Outcome == NotFixed {

@@ -28,15 +28,16 @@ type Subject interface {
 	// Missed returns a function that lists what the bug needs, and a run of the new build did not
 	// do. Each item completes "The build never ...". The list may get shorter with each Narrow.
 	Missed(*history.Run) func() []string
-	// Limits says how many trials a fix gets.
+	// Limits says how many trials a fix gets, and what they cannot show.
 	Limits() Limits
-	// Caveat says in whole sentences what the trials cannot show about a fix. It may be empty.
-	Caveat() string
 }
 
 // Limits are the most variations and tries with other timing that a fix gets. If it gets no tries,
 // the variations cover all that can happen, and it must pass each.
-type Limits struct{ Variations, Tries int }
+type Limits struct {
+	Variations, Tries int
+	Caveat            string // whole sentences, or ""
+}
 
 // Variations are tests with faults around those of a bug. What one shows decides which follow.
 type Variations interface {

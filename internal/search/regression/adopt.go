@@ -169,7 +169,7 @@ func (a *adoption) isElsewhere(file string) bool {
 func (a *adoption) guard(ctx context.Context, file string, wanted []finding.Want) (c Case, err error) {
 	const minTries, maxTries = 6, 60
 	p, run := a.pool, a.run
-	t, err := pattern(run)
+	t, err := replay.Pattern(run)
 	if err != nil {
 		return c, err
 	}
@@ -292,13 +292,7 @@ func (o AdoptOptions) path() (string, error) {
 
 // defaultName names a case by its bugs, or else by its workload.
 func defaultName(t history.Test) string {
-	name := t.Workload
-	for i, b := range t.Bugs {
-		if name += "-" + b; i == 0 {
-			name = b
-		}
-	}
-	return fmt.Sprintf("%s-%d", name, t.Seed)
+	return fmt.Sprintf("%s-%d", cmp.Or(strings.Join(t.Bugs, "-"), t.Workload), t.Seed)
 }
 
 // plain returns a test without the details of one particular run.

@@ -86,22 +86,22 @@ func Check(ctx context.Context, p *trial.Pool, c Case, path string) (shown strin
 	if shown, err = c.check(ctx, p, path); err != nil || len(c.Test.Bugs) == 0 || c.Tries > 0 {
 		return shown, err
 	}
-	if _, err := c.withoutBugs().check(ctx, p, path); err != nil {
-		return shown, fmt.Errorf("without %v: %w", c.Test.Bugs, err)
+	bugs := c.Test.Bugs
+	c.Test.Bugs, c.Violation, c.Symptom = nil, history.Violation{}, finding.Symptom{}
+	if _, err := c.check(ctx, p, path); err != nil {
+		return shown, fmt.Errorf("without %v: %w", bugs, err)
 	}
 	return shown, nil
-}
-
-// withoutBugs is the case without its planted bugs, which must show no violation.
-func (c Case) withoutBugs() Case {
-	c.Test.Bugs, c.Violation, c.Symptom = nil, history.Violation{}, finding.Symptom{}
-	return c
 }
 
 // check reruns the case as it is.
 func (c Case) check(ctx context.Context, p *trial.Pool, path string) (shown string, err error) {
 	c.Test.Cluster = history.Simulated
-	b := &trial.Build{SystemFile: c.Test.SystemFile, Program: path, Origin: c.origin(path)}
+	// A case that was adopted without its system file has brought along the files of its run.
+	b := &trial.Build{SystemFile: c.Test.SystemFile, Program: path, Origin: runspec.OriginOfFile(c.Test.SystemFile)}
+	if path != "" {
+		b.Origin = b.Origin.ForOtherBuild()
+	}
 	s, err := subject(ctx, p, c.Test, c.Fixed, commandOf(c.Test))
 	if err != nil {
 		return "", err
@@ -162,13 +162,3 @@ type Failure struct {
 
 // Error returns the reason.
 func (f *Failure) Error() string { return f.Reason }
-
-// origin returns the files that a case has brought along, for the program at path. It is zero
-// unless the case was adopted without its system file.
-func (c Case) origin(path string) runspec.Origin {
-	o := runspec.OriginOfFile(c.Test.SystemFile)
-	if path != "" {
-		return o.ForOtherBuild()
-	}
-	return o
-}

@@ -18,7 +18,7 @@ import (
 // SubjectOf returns the subject that tests a fix of a run with some failures. For a command, it
 // builds c; if that is nil, the command stays the same.
 func SubjectOf(ctx context.Context, p *trial.Pool, run *history.Run, wanted []finding.Want, c *suite.Command) (fix.Subject, error) {
-	t, err := pattern(run)
+	t, err := replay.Pattern(run)
 	if err != nil {
 		return nil, err
 	}
@@ -37,14 +37,6 @@ func subject(ctx context.Context, p *trial.Pool, t history.Test, wanted []findin
 		}
 	}
 	return commands.NewFix(p, t, wanted, programs)
-}
-
-// pattern returns a run's test with its faults as a plan, as those of a command always are.
-func pattern(run *history.Run) (history.Test, error) {
-	if run.Test.Exec != nil {
-		return run.Test, nil
-	}
-	return replay.Pattern(run)
 }
 
 // commandOf returns the command that builds the program of a test, or nil if it tests a store.

@@ -17,7 +17,7 @@ import (
 // Pattern returns a run's test with its faults as a plan, from which [Neighbour] derives others.
 func Pattern(run *history.Run) (history.Test, error) {
 	t := run.Test
-	if t.Plan != "" {
+	if t.Plan != "" || t.Exec != nil { // the faults of a command are always a plan
 		return t, nil
 	}
 	c := shrink.Case{Faults: runspec.PlannedFaults(run), Time: time.Duration(t.Time)}

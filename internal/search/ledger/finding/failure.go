@@ -171,7 +171,7 @@ func HasMore(report checker.Report) bool { return len(families(report)) > len(di
 
 // Symptoms returns the symptom of each failure in a report, in the order of [Of].
 func Symptoms(report checker.Report) []Symptom {
-	return lists.Map(distinct(report), func(s sighting) Symptom { return s.Symptom })
+	return symptomsOf(distinct(report))
 }
 
 // Of returns the failures of a checked run, the most severe first. For those that have been shrunk,

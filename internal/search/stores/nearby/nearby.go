@@ -49,9 +49,6 @@ func (t *Subject) Limits() fix.Limits {
 	return fix.Limits{Variations: 12, Tries: 60}
 }
 
-// Caveat implements [fix.Subject]. There is none, since Missed shows what a build has left out.
-func (*Subject) Caveat() string { return "" }
-
 // Missed implements [fix.Subject].
 func (t *Subject) Missed(run *history.Run) func() []string {
 	met := conditionsOf(run)
