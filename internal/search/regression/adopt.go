@@ -127,7 +127,7 @@ func (a *adoption) newCase(ctx context.Context) (c Case, err error) {
 	case !mended:
 		c.Violation, c.Symptom = symptoms[0].Violation, symptoms[0]
 	case len(symptoms) > 0 && a.run.Test.Engine == history.Native:
-		return a.guard(ctx, file, finding.Wants(a.run, a.report))
+		return a.guard(ctx, file, finding.ToFix(a.run, a.report))
 	}
 	c.Doc, err = c.check(ctx, a.pool, a.Program)
 	return c, err

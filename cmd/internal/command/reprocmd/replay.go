@@ -153,7 +153,7 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if change.As, change.Adopt = o.as, regression.AdoptArgs(run, o.program); o.timesGiven {
 		change.Tries = o.times
 	}
-	change.Wanted = finding.Wants(run, judge.Run(ctx, run, spec.Workload))
+	change.Wanted = finding.ToFix(run, judge.Run(ctx, run, spec.Workload))
 	if change.Subject, err = regression.SubjectOf(ctx, pool, run, change.Wanted, o.command); err != nil {
 		return err
 	}

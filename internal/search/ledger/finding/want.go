@@ -12,6 +12,7 @@ import (
 	"rift/internal/history/faultclass"
 	"rift/internal/history/injection"
 	"rift/internal/history/lastwrite"
+	"rift/internal/history/missed"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/ledger/tally"
@@ -27,6 +28,8 @@ type Want struct {
 	Involves []string `json:"involves,omitempty"`
 	// Without has classes of faults that it does not need. A failure after those is another.
 	Without faultclass.Set `json:"-"`
+
+	mayBeLost bool // see ToFix
 }
 
 // Want describes the failure as its smallest run shows it.
@@ -46,6 +49,20 @@ func Wants(run *history.Run, report checker.Report) []Want {
 	return lists.Map(distinct(report), func(s sighting) Want {
 		return Failure{Symptom: s.Symptom, Violates: violations(run, report, s.members), Involves: involved(run, s.anomaly)}.Want()
 	})
+}
+
+// ToFix is like [Wants], for the test of a fix.
+//
+// A read that misses a write after a crash counts as stale if the key is overwritten too soon to
+// tell. Unless some missed write has come back, a try that shows the write lost has that failure.
+func ToFix(run *history.Run, report checker.Report) []Want {
+	wants := Wants(run, report)
+	ops, _ := run.History.Operations() // the checkers report a malformed history
+	for i, s := range distinct(report) {
+		before := injection.Classes(injection.Until(run.Evidence, seenAt(run, s.anomaly)))
+		wants[i].mayBeLost = wants[i].Breaks == guarantee.Freshness && before.Widened().Has(faultclass.Crashes) && !slices.Contains(missed.Writes(ops), missed.Stale)
+	}
+	return wants
 }
 
 // involved returns the functions of an anomaly's successful operations. It returns nil if those are
@@ -74,7 +91,7 @@ func (w Want) is(symptoms []Symptom, violated []guarantee.Violation) bool {
 	if slices.ContainsFunc(violated, func(v guarantee.Violation) bool { return v.Guarantee == w.Breaks && v.Faults&w.Without != 0 }) {
 		return false
 	}
-	if w.Breaks == "" || w.family() != wrongData || len(violated) == 0 {
+	if w.Breaks == "" || w.family() != wrongData || len(violated) == 0 || w.mayBeLost && breaks(violated, guarantee.Durability) {
 		return like
 	}
 	return like && breaks(violated, w.Breaks) && breaks(violated, guarantee.Durability) == (w.Breaks == guarantee.Durability)

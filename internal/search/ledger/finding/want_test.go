@@ -3,9 +3,11 @@ package finding
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger/tally"
 )
 
@@ -90,5 +92,35 @@ func TestABugKeepsItsIDWhicheverCheckerNoticesIt(t *testing.T) {
 	}
 	if got := Group(Of(again, report)); len(got) != 1 || got[0].ID != first.id() || len(got[0].Members) != 2 {
 		t.Errorf("the repetition of %s has %+v", first.id(), got)
+	}
+}
+
+func TestALossMayBeTheFailureOfAReadThatMissedAWriteInACrash(t *testing.T) {
+	stale := checker.NewReport([]checker.Result{violating("linearizable", "stale-read", history.ReadsCurrent)}, nil)
+	// run writes 1, and then reads some values. Each operation takes a step of time.
+	run := func(step time.Duration, fault faultclass.Class, reads ...string) *history.Run {
+		r := &history.Run{Test: history.Test{Nodes: 1, Reads: []string{"read"}}, Evidence: []history.Evidence{{Class: fault, Step: history.StepInject}}}
+		r.History = history.History{{Type: history.Invoke, F: "write", Value: []byte("1")}, {Type: history.OK, F: "write", Value: []byte("1")}}
+		for _, value := range reads {
+			r.History = append(r.History, history.History{{Type: history.Invoke, F: "read"}, {Type: history.OK, F: "read", Value: []byte(value)}}...)
+		}
+		for i := range r.History {
+			r.History[i].Index, r.History[i].Time = i, time.Duration(i+1)*step
+		}
+		return r
+	}
+	lost := run(time.Second, faultclass.Power, "null")
+	for i, c := range []struct {
+		wanted []Want
+		want   tally.Result
+	}{
+		{ToFix(run(time.Millisecond, faultclass.Power, "null"), stale), tally.Failed},
+		{ToFix(run(time.Millisecond, faultclass.Power, "null", "1"), stale), tally.Hidden},
+		{ToFix(run(time.Millisecond, faultclass.Network, "null"), stale), tally.Hidden},
+		{Wants(run(time.Millisecond, faultclass.Power, "null"), stale), tally.Hidden},
+	} {
+		if got, why := Judge(lost, stale, c.wanted...); got != c.want {
+			t.Errorf("case %d: got %d (%s), want %d", i, got, why, c.want)
+		}
 	}
 }
