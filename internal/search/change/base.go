@@ -84,9 +84,16 @@ func (b Builds) Compare(ctx context.Context, p *trial.Pool, run *history.Run, f 
 	c.original.Brief.Known, c.wanted = nil, f.Want()
 	// An old bug that takes a crash does not excuse a failure that came before any.
 	c.wanted.Without = (faultclass.OfFiles | faultclass.SetOf(faultclass.Crashes)) &^ finding.Violations(f)[0].Faults.Widened()
+	wanted := []finding.Want{c.wanted}
+	if own := f.Baseline.Own; own.Tries > 0 && own.Failed == 0 { // clients may seldom notice its cause
+		wanted = append(wanted, f.Divergence()...)
+	}
+	for i := range wanted {
+		wanted[i].Without = c.wanted.Without
+	}
 	pattern, err := replay.Pattern(run)
 	if err == nil {
-		c.tries, err = newTries(p, pattern, f, c.wanted)
+		c.tries, err = newTries(p, pattern, f, wanted...)
 	}
 	if err == nil {
 		result, err = c.compare(ctx, run)

@@ -28,12 +28,12 @@ type tries struct {
 }
 
 // newTries returns those of a failure, given its test with the faults as a plan.
-func newTries(p *trial.Pool, pattern history.Test, f finding.Failure, w finding.Want) (*tries, error) {
+func newTries(p *trial.Pool, pattern history.Test, f finding.Failure, wanted ...finding.Want) (*tries, error) {
 	pattern.Brief, pattern.Branch = history.Brief{}, nil
 	if pattern.NamesHolds() { // the surveys run on builds that may lack those functions
 		pattern.Holds = []string{history.AllHolds}
 	}
-	s, err := nearby.New(p, pattern, []finding.Want{w})
+	s, err := nearby.New(p, pattern, wanted)
 	return &tries{Subject: s, failure: f}, err
 }
 

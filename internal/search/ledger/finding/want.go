@@ -44,6 +44,17 @@ func (f Failure) Want() Want {
 	return w
 }
 
+// Divergence describes the failure's diverged replicas, if they may have caused what its clients saw.
+// It is empty for lost writes, which never pass for anything milder.
+func (f Failure) Divergence() (all []Want) {
+	for _, v := range f.Also {
+		if s := (Symptom{Violation: v}); s.is(verdict.Replicas) && f.family() == wrongData && !breaks(f.Violates, guarantee.Durability) {
+			all = append(all, Want{Symptom: s, Breaks: guarantee.Replicas, Involves: f.Involves})
+		}
+	}
+	return all
+}
+
 // Wants describes each failure of a run as that run shows it, in the order of [Of].
 func Wants(run *history.Run, report checker.Report) []Want {
 	return lists.Map(distinct(report), func(s sighting) Want {
