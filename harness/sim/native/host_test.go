@@ -4,6 +4,7 @@ package native
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -211,5 +212,22 @@ print(subprocess.check_output("./script"), open("secret").read())
 	}
 	if _, err := Run(t.Context(), j, nil, io.Discard); err == nil || !strings.Contains(err.Error(), "damaged: its copy of /rift/files/target") {
 		t.Errorf("with a damaged copy: %v", err)
+	}
+}
+
+// Containers mount over parts of /proc. The kernel then refuses to mount another.
+func TestAContainersProcIsEnough(t *testing.T) {
+	t.Parallel()
+	const masked = `mount --rbind /proc/sys /proc/sys && mount -o remount,bind,ro /proc/sys && ! unshare -Urpf --mount-proc true && exec "$@"`
+	need.KernelAllows(t, "unshare", "-Urm", "sh", "-c", masked, "sh", "true")
+	tests := []string{"TestCallsBehaveAsOnLinux/processes", "TestDetoursLeaveNoTrace", "TestProgramsCannotReachThisMachine"}
+	out, err := exec.CommandContext(t.Context(), "unshare", "-Urm", "sh", "-c", masked, "sh", must(os.Executable()), "-test.v", "-test.run", strings.Join(tests, "|")).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for _, name := range tests {
+		if !strings.Contains(string(out), "--- PASS: "+name) {
+			need.Machine(t, fmt.Errorf("%s did not run:\n%s", name, out))
+		}
 	}
 }

@@ -173,6 +173,7 @@ func (t *thread) stat() int64 {
 		at = t.args[2]
 	}
 	t.redirectTerminal()
+	t.redirectProcess()
 	if result := t.execute(); result != 0 {
 		return result
 	}

@@ -10,8 +10,11 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"os"
+	"path"
 	"slices"
 	"strconv"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -127,11 +130,15 @@ func (m *Machine) list(real string, id fileID) (all []dirEntry, errno unix.Errno
 	for _, u := range m.files.Unvisited(id.device, id.inode) {
 		all = append(all, dirEntry{name: u.Name, kind: kinds[u.Type], shown: u.Inode})
 	}
-	seed := m.world.Surroundings.Directories
+	seed, ofThreads := m.world.Surroundings.Directories, false
 	if id.device == m.world.procDevice {
-		seed = 0
+		name, _ := os.Readlink(real) // it is open
+		seed, ofThreads = 0, path.Base(name) == "task"
 	}
 	for i := range all {
+		if ofThreads {
+			all[i].name = strings.TrimPrefix(tracee.InnerPath("/task/"+all[i].name), "/task/")
+		}
 		all[i].offset = offsetOf(all[i].name, seed)
 	}
 	slices.SortStableFunc(all, func(a, b dirEntry) int { return cmp.Or(cmp.Compare(a.offset, b.offset), cmp.Compare(a.name, b.name)) })

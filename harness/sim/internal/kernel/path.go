@@ -37,7 +37,7 @@ func (t *thread) absolute(dir int, name string) string {
 func (m *Machine) readLink(link string) (string, bool) {
 	target, err := os.Readlink(link)
 	rest, ok := strings.CutPrefix(target, m.root)
-	return cmp.Or(rest, "/"), ok && err == nil
+	return shownName(cmp.Or(rest, "/")), ok && err == nil
 }
 
 // resolve returns an existing file's path without symbolic links, or "".

@@ -26,11 +26,14 @@ import (
 
 // A machine's /proc has a link to the real directory of each of its processes. Programs may open
 // the files there that a seed repeats. This file generates some of the others, and the rest are
-// missing.
+// missing. Programs see a directory in place of the link, since the real one may have another
+// number; see [tracee.ProcID].
 
 var (
 	// processFile matches the files that describe a process or a thread.
 	processFile = regexp.MustCompile(`^/proc/(self|thread-self|\d+)(?:/task/\d+)?/(.+)$`)
+	// processDir matches the directory of a process or a thread.
+	processDir = regexp.MustCompile(`^/proc/\d+$|^/proc/(?:self|\d+)/task/\d+$`)
 	// steadyFile matches the names of those that a seed repeats.
 	steadyFile = regexp.MustCompile(`^(?:exe|auxv|cmdline|environ|comm|fd(?:/.*)?|task(?:/\d+)?|(?:cwd|root)(?:/.*)?)$`)
 	// ownDescriptor matches the names of a process's descriptors.
@@ -52,7 +55,7 @@ const clockTick = 10 * time.Millisecond
 // listProcess adds a process to /proc. Without the link, it is only hidden.
 func (m *Machine) listProcess(id int) {
 	defer m.files.OwnChanges()()
-	_ = os.Symlink(fmt.Sprint(rootfs.RealProc, "/", id), fmt.Sprint(m.root, "/proc/", id))
+	_ = os.Symlink(fmt.Sprint(rootfs.RealProc, "/", tracee.ProcID(id)), fmt.Sprint(m.root, "/proc/", id))
 }
 
 func (m *Machine) unlistProcess(id int) {
@@ -94,6 +97,10 @@ func (t *thread) openSpecial(o opening, name string) (result int64, special bool
 	switch {
 	case !special:
 		t.lookFor(name)
+		if real, ofThread := realName(name); ofThread {
+			o.name = t.scratchName(real)
+			return o.execute(t, 0), true
+		}
 		return 0, false
 	case content == "":
 		t.lack(&t.machine.lacks.Files, name)
@@ -131,9 +138,48 @@ func (t *thread) openGenerated(o opening, content string) int64 {
 	if err != nil {
 		t.world.Fail(fmt.Errorf("generate a file of /proc for %s: %w", t, err))
 	}
-	t.Store(tracee.Scratch, []byte(rootfs.GeneratedFile+"\x00"))
-	o.name = tracee.Scratch
+	o.name = t.scratchName(rootfs.GeneratedFile)
 	return o.execute(t, 0)
+}
+
+// scratchName stores a short path in the thread's memory, and returns its address.
+func (t *thread) scratchName(name string) uint64 {
+	t.Store(tracee.Scratch, []byte(name+"\x00"))
+	return tracee.Scratch
+}
+
+// realName reports whether a path leads through the directory of a thread, and returns the path
+// with which a program reaches that file.
+func realName(name string) (_ string, ofThread bool) {
+	const longest = 256
+	dir, rest, ok := strings.Cut(name, "/task/")
+	if !ok || !strings.HasPrefix(name, "/proc/") || len(name) > longest {
+		return name, false
+	}
+	return dir + tracee.OuterPath("/task/"+rest), true
+}
+
+// shownName returns a path in [rootfs.RealProc] as programs see it, and any other unchanged.
+func shownName(name string) string {
+	if rest, ok := strings.CutPrefix(name, rootfs.RealProc+"/"); ok {
+		return tracee.InnerPath("/proc/" + rest)
+	}
+	return name
+}
+
+// redirectProcess makes a call of the stat family describe the real directory of a process or a
+// thread, if it names one.
+func (t *thread) redirectProcess() {
+	c, ok := pathCalls[t.nr]
+	if !ok {
+		return
+	}
+	name := t.LoadString(t.args[c.places[0]])
+	if real, ofThread := realName(name); processDir.MatchString(name) {
+		t.args[c.places[0]] = t.scratchName(real + "/")
+	} else if ofThread {
+		t.args[c.places[0]] = t.scratchName(real)
+	}
 }
 
 // describe returns the content of a generated file that is about the whole machine.
@@ -225,7 +271,7 @@ func (t *thread) describeProcess(dir, name string) string {
 	} else if p == t.world.thread.process {
 		state = "R (running)"
 	}
-	command, _ := os.ReadFile(fmt.Sprint("/proc/", p.id, "/comm")) // the process exists
+	command, _ := os.ReadFile(tracee.Proc(p.id, "comm")) // the process exists
 	switch name {
 	case "cgroup":
 		return "0::/\n"
@@ -296,27 +342,34 @@ func (t *thread) describeSignals() string {
 	return strings.Join(signalSet.FindAllString(string(status), -1), "")
 }
 
-// readlink hides the real inode numbers of sockets and pipes.
+// readlink hides the real inode numbers of sockets and pipes, and the real /proc.
 func (t *thread) readlink() int64 {
 	a := t.asAt(t.nr == unix.SYS_READLINKAT, 0)
 	name, target := t.LoadString(a[1]), ""
-	if _, err := strconv.Atoi(path.Base(name)); err != nil && name != "/proc/self" || int32(a[3]) <= 0 {
+	number, err := strconv.Atoi(path.Base(name))
+	if err != nil && name != "/proc/self" && name != "/proc/thread-self" || int32(a[3]) <= 0 {
 		return pass
 	}
 	name = strings.TrimPrefix(path.Clean(t.absolute(int(int32(a[0])), name)), path.Dir(rootfs.RealProc))
 	var own object
 	if m := ownDescriptor.FindStringSubmatch(name); m != nil {
 		fd, _ := strconv.Atoi(m[1]) // as in openSpecial
-		name, own = t.Proc("fd/"+m[1]), t.process.fds[fd].objectOrNil()
+		name, own = fmt.Sprint("/proc/", t.ID, "/fd/", m[1]), t.process.fds[fd].objectOrNil()
 	}
 	if slave, ok := own.(slaveSide); ok {
 		target = slave.path()
 	} else if name == "/proc/self" {
 		target = strconv.Itoa(t.process.id)
-	} else if processFile.MatchString(name) {
+	} else if name == "/proc/thread-self" {
+		target = fmt.Sprint(t.process.id, "/task/", t.ID)
+	} else if processDir.MatchString(name) && t.machine.thread(number) != nil {
+		return failure(unix.EINVAL)
+	} else if name = tracee.OuterPath(name); processFile.MatchString(name) {
 		real, _ := os.Readlink(name) // the kernel reports any error
 		if m := anonymousInode.FindStringSubmatch(real); m != nil {
 			target = fmt.Sprintf("%s:[%d]", m[1], t.machine.inodeAt(name))
+		} else if strings.HasPrefix(real, t.machine.root+rootfs.RealProc) {
+			target, _ = t.machine.readLink(name)
 		}
 	}
 	if target == "" {

@@ -76,11 +76,9 @@ func (m *Machine) Start(c Command) (*Process, error) {
 	}
 	m.powerOn()
 	m.visitProgram(c.Path, c.Dir)
-	m.withNextID(func() int {
-		if traced, err = tracee.Start(tracee.Command{Root: m.root, Path: c.Path, Dir: c.Dir, Args: c.Args, Env: c.Env}); err != nil {
-			return 0
-		}
-		return traced.ID
+	m.withNextID(func(id int) bool {
+		traced, err = tracee.Start(tracee.Command{Root: m.root, Path: c.Path, Dir: c.Dir, Args: c.Args, Env: c.Env}, id)
+		return err == nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("run %s: %w", c.Path, err)
@@ -174,11 +172,9 @@ func (t *thread) clone() int64 {
 		return t.refuse("clone with only one of CLONE_FILES and CLONE_THREAD", unix.EINVAL)
 	}
 	var traced *tracee.Thread
-	t.machine.withNextID(func() int {
-		if traced = t.Clone(flags, stack); traced == nil {
-			return 0
-		}
-		return traced.ID
+	t.machine.withNextID(func(id int) bool {
+		traced = t.Clone(flags, stack, id)
+		return traced != nil
 	})
 	if traced == nil {
 		return finished

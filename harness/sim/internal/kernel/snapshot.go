@@ -19,7 +19,7 @@ var ErrBusy = errors.New("a process is starting another")
 // that takes, of which it allows limit. The tracer's parent must capture the tracer next, and then
 // Continue must be called; see package snapshot. skip is the real path of the shared pages.
 func (w *World) Save(skip string, limit int64) (size int64, err error) {
-	real := snapshot.World{Skip: skip, TemplateID: idsPerMachine / 2, NextID: func(id int) { w.Fail(w.ids.continueAfter(id - 1)) }}
+	real := snapshot.World{Skip: skip, TemplateID: firstTemplateID}
 	for _, m := range w.machines {
 		if m.ipc.Namespace != 0 {
 			real.IPC = append(real.IPC, &m.ipc)
@@ -51,7 +51,7 @@ func (w *World) Save(skip string, limit int64) (size int64, err error) {
 }
 
 // maxSavedProcesses leaves IDs for the templates of three snapshots.
-const maxSavedProcesses = idsPerMachine / 2 / 3
+const maxSavedProcesses = (idsPerMachine - firstTemplateID) / 3
 
 // A pause is what Save has changed until Continue.
 type pause struct {
@@ -71,9 +71,13 @@ func (w *World) Continue(rewound bool) (err error) {
 	for _, m := range w.machines {
 		for _, p := range m.processes {
 			p.shared = nil // a segment may have a new ID
+			if rewound && tracee.ProcID(p.id) != p.id {
+				m.unlistProcess(p.id)
+				m.listProcess(p.id)
+			}
 		}
 	}
-	return errors.Join(err, w.ids.continueAfter(1), w.resumeWatchdog())
+	return errors.Join(err, avoidProgramIDs(), w.resumeWatchdog())
 }
 
 // DropSnapshot frees the last snapshot.

@@ -127,7 +127,7 @@ func machineCalls() []call {
 		simulate("getgroups", (*thread).getgroups),
 		simulate("setgroups", (*thread).setgroups),
 		simulate("umask", (*thread).setUmask),
-		direct("capget").except("Root has only `CAP_DAC_OVERRIDE`."),
+		direct("capget").except("All have `CAP_CHECKPOINT_RESTORE`. Root also has `CAP_DAC_OVERRIDE`."),
 		ignore("capset setfsuid setfsgid", 0, "Permissions depend only on whether the effective user is root."),
 		refuse("add_key request_key keyctl lsm_get_self_attr lsm_set_self_attr lsm_list_modules sysfs ustat uselib _sysctl "+
 			"create_module get_kernel_syms query_module nfsservctl getpmsg putpmsg afs_syscall tuxcall security lookup_dcookie "+
@@ -163,7 +163,7 @@ func descriptorCalls() []call {
 				"`EPOLLET` may repeat an event at other times than on Linux, but misses no new one."),
 		simulate("pipe pipe2", (*thread).pipe).opening().except("Packet mode (`O_DIRECT`) is refused."),
 		simulate("eventfd eventfd2", (*thread).eventfd).opening().except("A write that would overflow the counter fails instead of waiting."),
-		simulate("readlink readlinkat", (*thread).readlink).except("`/proc/PID` is a symbolic link."),
+		simulate("readlink readlinkat", (*thread).readlink).except("A listing of `/proc` has symbolic links for its processes."),
 		simulate("splice", (*thread).splice).except("It moves at most 64 KiB. `SPLICE_F_NONBLOCK` concerns only pipes, and not Unix sockets."),
 		simulate("tee", (*thread).tee),
 		simulate("vmsplice", (*thread).vmsplice).except("It copies the memory, so a reader never sees later changes."),

@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"runtime"
-	"strconv"
-	"sync"
 	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"rift/harness/sim/internal/tracee"
 )
 
 // What programs inherit.
@@ -24,7 +23,6 @@ const (
 
 // A tracer is what the worlds of one process share. No program can change any of it.
 type tracer struct {
-	ids        ids
 	procDevice uint64                // of the real /proc
 	known      map[string]*knownFile // by their sums
 	pace       time.Duration         // of the watchdog, which has no effect on a run
@@ -52,17 +50,19 @@ func prepareTracer() error {
 		limitCapabilities())
 }
 
-// limitCapabilities lets the programs that this thread starts have only the capability to ignore
-// file permissions, although they are root in their namespace. See [tracee.Privilege].
+// limitCapabilities lets the programs that this thread starts have only the capabilities to ignore
+// file permissions and to get chosen IDs, although they are root in their namespace. See
+// [tracee.Privilege].
 func limitCapabilities() error {
 	const noRoot, noFixup = 1 << 0, 1 << 2 // SECBIT_NOROOT; SECBIT_NO_SETUID_FIXUP, for access(2)
 	var sets [2]unix.CapUserData
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 	err := unix.Capget(&header, &sets[0])
-	sets[0].Inheritable, sets[1].Inheritable = 1<<unix.CAP_DAC_OVERRIDE, 0
+	sets[0].Inheritable, sets[1].Inheritable = 1<<unix.CAP_DAC_OVERRIDE, 1<<(tracee.IDCapability-32)
 	err = errors.Join(err, unix.Capset(&header, &sets[0]),
 		unix.Prctl(unix.PR_SET_SECUREBITS, noRoot|noFixup, 0, 0, 0),
-		unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_RAISE, unix.CAP_DAC_OVERRIDE, 0, 0))
+		unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_RAISE, unix.CAP_DAC_OVERRIDE, 0, 0),
+		unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_RAISE, tracee.IDCapability, 0, 0))
 	if err != nil {
 		return fmt.Errorf("limit the capabilities of programs: %w", err)
 	}
@@ -92,55 +92,24 @@ func setAction(sig unix.Signal, change func(*action)) {
 	_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(sig), uintptr(unsafe.Pointer(&a)), 0, unsafe.Sizeof(a.mask), 0, 0)
 }
 
-// ids controls which ID the kernel gives to the next thread. Each machine has a range of its own,
-// and the threads of this process get those below the first.
-type ids struct{ last *os.File }
+// Each machine has a range of thread IDs. The threads of this process get those below the first, or
+// else those above all.
+const idsPerMachine, firstTemplateID, usualMachines = 1000, 500, 30
 
-const idsPerMachine = 1000
+func avoidProgramIDs() error { return tracee.AvoidIDs(firstTemplateID, usualMachines*idsPerMachine) }
 
-func (i *ids) open() (err error) {
-	if i.last, err = os.OpenFile("/proc/sys/kernel/ns_last_pid", os.O_WRONLY, 0); err != nil {
-		return fmt.Errorf("choose process IDs: %w", err)
-	}
-	// With idle threads, Go will not start one at the very moment when it would get a program's ID.
-	const spare = 4
-	var locked, done sync.WaitGroup
-	locked.Add(spare)
-	for range spare {
-		done.Go(func() {
-			runtime.LockOSThread()
-			defer runtime.UnlockOSThread()
-			locked.Done()
-			locked.Wait()
-		})
-	}
-	done.Wait()
-	return i.continueAfter(1)
-}
-
-func (i *ids) continueAfter(id int) error {
-	if _, err := i.last.WriteAt([]byte(strconv.Itoa(id)), 0); err != nil {
-		return fmt.Errorf("choose process IDs: %w", err)
-	}
-	return nil
-}
-
-// withNextID calls create, which returns the ID of the thread that it has created, or 0.
-func (m *Machine) withNextID(create func() int) {
+// withNextID calls create with the ID for a new thread. create reports whether it has used that.
+func (m *Machine) withNextID(create func(id int) bool) {
 	const reserve = idsPerMachine / 2 // for skipping the IDs that are in use
-	w, first := m.world, (m.number+1)*idsPerMachine
+	first := (m.number + 1) * idsPerMachine
 	for m.uses(first + m.lastID + 1) {
 		m.lastID++
 	}
-	err := w.ids.continueAfter(first + m.lastID)
-	id := create()
-	if id >= first+idsPerMachine {
-		err = fmt.Errorf("%s has more than %d threads and processes, which is the simulation's limit", m.Name, reserve)
+	id := tracee.FreeID(first + m.lastID + 1)
+	if !create(id) {
+		return
 	}
-	if id != 0 {
-		m.lastID = (id - first) % reserve
-	}
-	if err = errors.Join(err, w.ids.continueAfter(1)); err != nil {
-		w.Fail(err)
+	if m.lastID = (id - first) % reserve; id >= first+idsPerMachine {
+		m.world.Fail(fmt.Errorf("%s has more than %d threads and processes, which is the simulation's limit", m.Name, reserve))
 	}
 }

@@ -153,12 +153,12 @@ func New(c Config) (*World, error) {
 	}
 	if c.Earlier != nil {
 		w.tracer, w.Earlier, *w.Shared = c.Earlier.tracer, nil, tracee.Shared{}
-		return w, w.resumeWatchdog()
+		return w, errors.Join(avoidProgramIDs(), w.resumeWatchdog())
 	}
 	var proc unix.Stat_t
 	err := unix.Stat("/proc", &proc)
 	w.tracer = &tracer{procDevice: proc.Dev, known: make(map[string]*knownFile)}
-	return w, errors.Join(err, w.ids.open(), prepareTracer(), w.startWatchdog())
+	return w, errors.Join(err, tracee.UseProc(), prepareTracer(), w.startWatchdog())
 }
 
 // Close frees a world whose processes have exited, so that another can follow. It fails if the

@@ -28,6 +28,7 @@ type descriptors struct {
 type description struct {
 	path     string
 	unlinked bool // it was opened by a name that is gone, and path is another
+	inProc   bool // path is in /proc, and has the threads' own IDs
 	flags    int
 	position int64
 	locks    []lock
@@ -58,7 +59,7 @@ type descriptor struct {
 // describe returns a descriptor of a process, and the locks of its description.
 func describe(process, fd int) (d descriptor, shared []lock) {
 	d.number = fd
-	for line := range strings.Lines(readFile(fmt.Sprint("/proc/", process, "/fdinfo/", fd))) {
+	for line := range strings.Lines(readFile(tracee.Proc(process, fmt.Sprint("fdinfo/", fd)))) {
 		switch f := append(strings.Fields(line), ""); f[0] { // the kernel has written the numbers
 		case "pos:":
 			d.position, _ = strconv.ParseInt(f[1], 10, 64)
@@ -100,6 +101,9 @@ func (s *descriptors) save(process int, fds []int) (all []descriptor) {
 			if d.reopens = s.find(id, process, fd); d.reopens == nil {
 				d.reopens = s.add(id, readLink(link), d.flags)
 				d.reopens.position, d.reopens.locks, d.reopens.process, d.reopens.fd = d.position, locks, process, fd
+				if d.reopens.inProc = ofProcess; ofProcess { // a restore changes the outer IDs
+					d.reopens.path = tracee.InnerPath(d.reopens.path)
+				}
 			}
 		default:
 			s.files.pin(link)
@@ -222,6 +226,9 @@ func (s *descriptors) reopen() (done func()) {
 
 func (o *description) open() int {
 	path := o.path
+	if o.inProc {
+		path = tracee.OuterPath(path)
+	}
 	if o.unlinked {
 		path += ".snapshot"
 		check(unix.Link(o.path, path), "link %s", o.path)

@@ -154,7 +154,7 @@ func (f *files) restore() {
 		if _, done := r.taken[real]; !done {
 			var st unix.Stat_t
 			check(unix.Fstat(p.fd, &st), "describe an open file")
-			p.restore(descriptorPath("self", p.fd), &st)
+			p.restore(descriptorPath(os.Getpid(), p.fd), &st)
 		}
 	}
 }

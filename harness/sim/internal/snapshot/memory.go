@@ -189,7 +189,7 @@ func (s sharedMapping) restoreContent(r *tracee.Remote) {
 // resident returns the parts of some memory of a process that have been touched.
 func resident(process int, spans []tracee.Span) (all []tracee.Span) {
 	const present, swapped = 1 << 63, 1 << 62
-	pagemap := open(fmt.Sprint("/proc/", process, "/pagemap"), unix.O_RDONLY)
+	pagemap := open(tracee.Proc(process, "pagemap"), unix.O_RDONLY)
 	defer unix.Close(pagemap)
 	for _, s := range spans {
 		entries := make([]uint64, s.Len/pageSize)

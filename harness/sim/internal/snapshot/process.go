@@ -3,7 +3,6 @@
 package snapshot
 
 import (
-	"fmt"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -40,7 +39,7 @@ func (s *snapshot) saveProcess(of Process) *process {
 	if first.ID != of.ID {
 		tracee.Failf("the first thread of process %d has exited before the others", of.ID)
 	}
-	p.descriptors = s.descriptors.save(p.ID, numbers(fmt.Sprint("/proc/", p.ID, "/fd")))
+	p.descriptors = s.descriptors.save(p.ID, numbers(first.Proc("fd")))
 	var st unix.Stat_t
 	if cwd := first.Proc("cwd"); inode.Stat(cwd, &st) == nil && s.files.byID[idOf(&st)] != nil {
 		p.directory = s.descriptors.add(idOf(&st), readLink(cwd), unix.O_PATH)
@@ -51,8 +50,7 @@ func (s *snapshot) saveProcess(of Process) *process {
 		if p.threads = append(p.threads, state); t == first {
 			p.memory.inspect(r, s.store)
 			p.memory.advise(r, false)
-			s.NextID(s.TemplateID)
-			template = r.Fork()
+			template = r.Fork(tracee.FreeID(s.TemplateID))
 			p.memory.advise(r, true)
 		}
 		r.Resume(state)
@@ -75,15 +73,12 @@ func (p *process) dropFiles(template *tracee.Remote) {
 }
 
 // spawn creates the process and its threads with their old IDs.
-func (p *process) spawn(nextID func(int)) (threads []*tracee.Remote) {
+func (p *process) spawn() (threads []*tracee.Remote) {
 	for _, t := range p.threads {
-		if nextID(t.ID); len(threads) == 0 {
-			threads = append(threads, tracee.Control(p.template).Fork())
+		if len(threads) == 0 {
+			threads = append(threads, tracee.Control(p.template).Fork(t.ID))
 		} else {
-			threads = append(threads, threads[0].NewThread(t.ClearID))
-		}
-		if got := threads[len(threads)-1].ID; got != t.ID {
-			tracee.Failf("a thread has got the ID %d instead of %d", got, t.ID)
+			threads = append(threads, threads[0].NewThread(t.ID, t.ClearID))
 		}
 	}
 	return threads

@@ -39,8 +39,6 @@ type World struct {
 	IPC       []*IPC
 	// Skip is a file that the caller saves itself.
 	Skip string
-	// NextID makes the next new thread get an ID, if that is free.
-	NextID func(id int)
 	// TemplateID is the first of some IDs that no program gets.
 	TemplateID int
 }
@@ -94,7 +92,7 @@ func (s *Stack) Pop() (err error) {
 func (s *Stack) Restore() (err error) {
 	defer tracee.Catch(&err)
 	last := s.saved[len(s.saved)-1]
-	kill(slices.DeleteFunc(numbers("/proc"), s.spares))
+	kill(slices.DeleteFunc(tracee.Children(), s.spares))
 	for _, fd := range slices.DeleteFunc(ownDescriptors(), s.holds) {
 		last.descriptors.reset(fd)
 	}
@@ -106,7 +104,7 @@ func (s *Stack) Restore() (err error) {
 	}
 	var threads [][]*tracee.Remote
 	for _, p := range last.processes { // first, since a descriptor may refer to one of them
-		threads = append(threads, p.spawn(last.NextID))
+		threads = append(threads, p.spawn())
 	}
 	defer last.descriptors.reopen()()
 	for i, p := range last.processes {
@@ -122,7 +120,7 @@ func (s *Stack) holds(fd int) bool {
 
 // spares reports whether a process outlives a restore.
 func (s *Stack) spares(id int) bool {
-	return id == os.Getpid() || slices.ContainsFunc(s.saved, func(n *snapshot) bool { return slices.Contains(n.templates(), id) })
+	return slices.ContainsFunc(s.saved, func(n *snapshot) bool { return slices.Contains(n.templates(), id) })
 }
 
 func (s *snapshot) templates() (ids []int) {

@@ -210,4 +210,4 @@ func open(path string, flags int) int {
 	return fd
 }
 
-func descriptorPath(process any, fd int) string { return fmt.Sprint("/proc/", process, "/fd/", fd) }
+func descriptorPath(process, fd int) string { return tracee.Proc(process, fmt.Sprint("fd/", fd)) }

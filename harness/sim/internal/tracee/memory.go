@@ -5,7 +5,6 @@ package tracee
 import (
 	"bytes"
 	"encoding/binary"
-	"fmt"
 	"os"
 	"strconv"
 	"strings"
@@ -149,6 +148,3 @@ func (t *Thread) Mappings() (all []Mapping) {
 	}
 	return all
 }
-
-// Proc returns the path of one of the thread's files in /proc.
-func (t *Thread) Proc(name string) string { return fmt.Sprintf("/proc/%d/%s", t.ID, name) }

@@ -58,17 +58,21 @@ func (r *Remote) Call(nr int, args ...uint64) uint64 {
 	return uint64(result)
 }
 
-// Fork copies the thread's process into a new child of the tracer.
-func (r *Remote) Fork() *Remote { return r.spawn(unix.CLONE_PARENT|uint64(unix.SIGCHLD), 0) }
-
-// NewThread adds a thread to the process. Its exit clears the word at an address, unless that is 0.
-func (r *Remote) NewThread(clearID uint64) *Remote {
-	const shared = unix.CLONE_VM | unix.CLONE_FS | unix.CLONE_FILES | unix.CLONE_SIGHAND | unix.CLONE_SYSVSEM
-	return r.spawn(shared|unix.CLONE_THREAD|unix.CLONE_CHILD_CLEARTID, clearID)
+// Fork copies the thread's process into a new child of the tracer, which gets an ID.
+func (r *Remote) Fork(id int) *Remote {
+	return r.spawn(cloneArgs{flags: unix.CLONE_PARENT, id: int32(id)})
 }
 
-func (r *Remote) spawn(flags, clearID uint64) *Remote {
-	return Control(Adopt(int(r.Call(unix.SYS_CLONE, flags, 0, 0, clearID))).ID)
+// NewThread adds a thread with an ID to the process. Its exit clears the word at an address, unless
+// that is 0.
+func (r *Remote) NewThread(id int, clearID uint64) *Remote {
+	const shared = unix.CLONE_VM | unix.CLONE_FS | unix.CLONE_FILES | unix.CLONE_SIGHAND | unix.CLONE_SYSVSEM
+	return r.spawn(cloneArgs{flags: shared | unix.CLONE_THREAD | unix.CLONE_CHILD_CLEARTID, childID: clearID, id: int32(id)})
+}
+
+func (r *Remote) spawn(args cloneArgs) *Remote {
+	Write(&r.Thread, Scratch, args.at(Scratch))
+	return Control(adopt(int(r.Call(unix.SYS_CLONE3, Scratch, cloneArgsSize)), r.ID).ID)
 }
 
 // Quit makes the thread exit, and waits for that.

@@ -3,8 +3,12 @@
 package tracee
 
 import (
+	"cmp"
+	"fmt"
 	"os"
+	"runtime"
 	"syscall"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -16,22 +20,18 @@ type Command struct {
 	Args, Env []string
 }
 
-// Start starts a program with /dev/null as its standard streams. It stops before its first
-// instruction, and must then be prepared.
-func Start(c Command) (*Thread, error) {
+// Start starts a program with an ID, and with /dev/null as its standard streams. It stops before
+// its first instruction, and must then be prepared.
+func Start(c Command, id int) (*Thread, error) {
 	null, err := os.OpenFile(c.Root+os.DevNull, os.O_RDWR, 0) // its own mount is read-only, unlike ours
 	if err != nil {
 		return nil, err
 	}
 	defer null.Close()
-	id, err := syscall.ForkExec(c.Path, c.Args, &syscall.ProcAttr{
-		Dir: c.Dir, Env: c.Env, Files: []uintptr{null.Fd(), null.Fd(), null.Fd()},
-		Sys: &syscall.SysProcAttr{Chroot: c.Root, Ptrace: true},
-	})
-	if err != nil {
+	if err := c.spawn(id, null.Fd()); err != nil {
 		return nil, err
 	}
-	t := Adopt(id)
+	t := adopt(id, 0)
 	const options = unix.PTRACE_O_TRACESYSGOOD | unix.PTRACE_O_TRACESECCOMP | unix.PTRACE_O_EXITKILL |
 		unix.PTRACE_O_TRACECLONE | unix.PTRACE_O_TRACEFORK | unix.PTRACE_O_TRACEVFORK | unix.PTRACE_O_TRACEEXEC
 	if err := unix.PtraceSetOptions(id, options); err != nil {
@@ -40,6 +40,46 @@ func Start(c Command) (*Thread, error) {
 	t.SetMask(0)
 	return t, nil
 }
+
+// spawn is like [syscall.ForkExec], which cannot choose an ID.
+func (c Command) spawn(id int, streams uintptr) error {
+	var pinned runtime.Pinner
+	defer pinned.Unpin()
+	texts, err := syscall.SlicePtrFromStrings([]string{c.Root, cmp.Or(c.Dir, "/"), c.Path})
+	args, badArg := syscall.SlicePtrFromStrings(c.Args)
+	env, badVariable := syscall.SlicePtrFromStrings(c.Env)
+	if err := cmp.Or(err, badArg, badVariable); err != nil {
+		return err
+	}
+	address := func(p unsafe.Pointer) uintptr {
+		pinned.Pin(p)
+		return uintptr(p)
+	}
+	calls := []childCall{
+		{unix.SYS_CHROOT, address(unsafe.Pointer(texts[0]))}, {unix.SYS_CHDIR, address(unsafe.Pointer(texts[1]))},
+		{unix.SYS_DUP2, streams, 0}, {unix.SYS_DUP2, streams, 1}, {unix.SYS_DUP2, streams, 2}, {unix.SYS_PTRACE, unix.PTRACE_TRACEME},
+		{unix.SYS_EXECVE, address(unsafe.Pointer(texts[2])), address(unsafe.Pointer(&args[0])), address(unsafe.Pointer(&env[0]))},
+	}
+	clone := &cloneArgs{flags: unix.CLONE_VM | unix.CLONE_VFORK, exitSignal: uint64(unix.SIGCHLD), id: int32(id)}
+	*clone = clone.at(uint64(address(unsafe.Pointer(clone))))
+	var failure int64
+	if result := spawn(clone, &calls[0], &failure); result < 0 {
+		return fmt.Errorf("clone3: %w", unix.Errno(-result))
+	} else if failure < 0 {
+		Wait(id)
+		return unix.Errno(-failure)
+	}
+	return nil
+}
+
+// A childCall is the number of a system call, and its arguments.
+type childCall [4]uintptr
+
+const sysClone3, sysExit = unix.SYS_CLONE3, unix.SYS_EXIT // for spawn
+
+// spawn calls clone3. The child makes some calls, of which the last must be execve. If one fails,
+// the child stores its result in failure, and exits.
+func spawn(args *cloneArgs, calls *childCall, failure *int64) int64
 
 // Setup says how to prepare a program.
 type Setup struct {
@@ -104,6 +144,8 @@ func (t *Thread) SetPrivilege(p Privilege) {
 		sets   [2]unix.CapUserData
 	}
 	capabilities.header.Version = unix.LINUX_CAPABILITY_VERSION_3
+	const always = 1 << (IDCapability - 32)
+	capabilities.sets[1] = unix.CapUserData{Effective: always, Permitted: always, Inheritable: always}
 	if p >= Suspended {
 		capabilities.sets[0].Permitted, capabilities.sets[0].Inheritable = 1<<unix.CAP_DAC_OVERRIDE, 1<<unix.CAP_DAC_OVERRIDE
 	}

@@ -116,11 +116,12 @@ func eventOf(s unix.WaitStatus) Event {
 	return Signaled
 }
 
-// Adopt waits for the first stop of a new thread.
-func Adopt(id int) *Thread {
+// adopt waits for the first stop of a new thread, given the ID of the one that has created it.
+func adopt(id, creator int) *Thread {
 	if Wait(id).Event == Exited {
 		Failf("thread %d exited before its first instruction", id)
 	}
+	locate(id, creator)
 	return &Thread{ID: id}
 }
 
@@ -274,22 +275,27 @@ func (t *Thread) step() {
 	}
 }
 
-// Clone executes clone in place of the call at which the thread has stopped. A new process becomes
-// a child of the tracer. Clone returns the new thread, or nil if the call has failed. Either way,
-// the call has its result.
-func (t *Thread) Clone(flags, stack uint64) (child *Thread) {
-	saved, process := t.Regs, flags&unix.CLONE_THREAD == 0
-	if process {
-		t.Regs.Orig_rax, t.Regs.Rdi, t.Regs.Rsi, t.dirty = unix.SYS_CLONE, flags|unix.CLONE_PARENT, stack, true
+// Clone executes clone in place of the call at which the thread has stopped, with that call's other
+// arguments. A new process becomes a child of the tracer. Clone returns the new thread, which has
+// the given ID, or nil if the call has failed. Either way, the call has its result.
+func (t *Thread) Clone(flags, stack uint64, id int) (child *Thread) {
+	const ignored = unix.CSIGNAL | unix.CLONE_DETACHED // by clone, for such a child; clone3 refuses them
+	saved := t.Regs
+	args := cloneArgs{flags: uint64(uint32(flags)) &^ ignored, parentID: saved.Rdx, childID: saved.R10, tls: saved.R8, id: int32(id)}
+	if flags&unix.CLONE_THREAD == 0 {
+		args.flags |= unix.CLONE_PARENT
 	}
+	if stack != 0 {
+		args.stack, args.stackSize = stack-1, 1
+	}
+	Write(t, Scratch, args.at(Scratch))
+	t.Regs.Orig_rax, t.Regs.Rdi, t.Regs.Rsi, t.dirty = unix.SYS_CLONE3, Scratch, cloneArgsSize, true
 	t.resume(unix.PTRACE_SYSCALL, 0)
 	if Wait(t.ID).Event == Cloned {
-		var id uint64
-		t.ptrace(unix.PTRACE_GETEVENTMSG, 0, unsafe.Pointer(&id))
-		child = Adopt(int(id))
+		child = adopt(id, t.ID)
 	}
 	for _, u := range []*Thread{t, child} {
-		if process && u != nil { // a program may keep values in the registers of unused arguments
+		if u != nil { // a program may keep values in the registers of the arguments
 			u.LoadRegs()
 			u.Regs.Orig_rax, u.Regs.Rdi, u.Regs.Rsi = saved.Orig_rax, saved.Rdi, saved.Rsi
 			u.ptrace(unix.PTRACE_SETREGS, 0, unsafe.Pointer(&u.Regs))

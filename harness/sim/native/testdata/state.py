@@ -98,6 +98,13 @@ def family():
 
 
 @part
+def proc():
+    held = os.open("/proc/self/fd", os.O_RDONLY)
+    for _ in range(ROUNDS):
+        yield os.readlink(f"/proc/self/fd/{held}"), str(held) in os.listdir(held), os.readlink(f"/proc/{os.getpid()}/exe")
+
+
+@part
 def threads():
     signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1, signal.SIGUSR2])
     thread = threading.Thread(target=lambda: (c("prctl", PR_SET_NAME, b"named"), time.sleep(ROUNDS - 1.5)))

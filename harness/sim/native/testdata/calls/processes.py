@@ -146,6 +146,20 @@ def timers():
 
 
 @group
+def threads_in_proc():
+    done = threading.Event()
+    thread = threading.Thread(target=done.wait)
+    thread.start()
+    own, ids = f"/proc/{os.getpid()}", [os.getpid(), thread.native_id]
+    task, tasks = f"/proc/self/task/{thread.native_id}", os.open("/proc/self/task", os.O_RDONLY)
+    yield sorted(map(int, os.listdir(tasks))) == sorted(ids), os.readlink(f"/proc/self/fd/{tasks}") == own + "/task"
+    yield os.path.isdir(task), os.path.islink(task), open(task + "/comm").read() == open(own + "/comm").read()
+    yield os.path.islink(own), attempt(os.readlink, own), os.path.realpath("/proc/self") == own
+    yield os.readlink("/proc/thread-self") == f"{os.getpid()}/task/{os.getpid()}", os.path.realpath("/proc/self/exe") == os.path.realpath(sys.executable)
+    done.set(), thread.join()
+
+
+@group
 def listed_in_proc():
     child = subprocess.Popen(["sleep", "1000"], start_new_session=True)
     stat = open(f"/proc/{child.pid}/stat").read().split()
