@@ -190,5 +190,8 @@ func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b fi
 		}
 		return time.Duration(b.Cost) >= patience*finalCost || ran >= triesPerFailure*(2+counted)
 	})
+	if err == nil && before.Origin != "" && b.Obstacle == "" {
+		b.Origin = origins[tally.OfBaseAtLast(b.Base, b.Own)]
+	}
 	return b, err
 }

@@ -40,13 +40,10 @@ func OfFix(build, control Tally) Answer {
 // about as many failures as the change, since a single one may be that of an old bug with the same
 // symptom.
 func OfBase(base, changed Tally) Answer {
-	const (
-		// maxChance is how likely it may be that two equal builds differ as much as a change that
-		// gets the blame. Few old failures get that far, since most recur with the same seed.
-		maxChance = 5e-4
-		clearly   = 4 // the factor by which a rate must have grown
-	)
-	ratio := float64(changed.Failed*base.Tries) / float64(max(1, base.Failed*changed.Tries))
+	// maxChance is how likely it may be that two equal builds differ as much as a change that gets
+	// the blame. Few old failures get that far, since most recur with the same seed.
+	const maxChance = 5e-4
+	ratio := growth(base, changed)
 	switch differs := chance(base, changed) <= maxChance; {
 	case differs && base.Failed == 0:
 		return Absent
@@ -56,6 +53,22 @@ func OfBase(base, changed Tally) Answer {
 		return Present
 	}
 	return Undecided
+}
+
+// OfBaseAtLast is like [OfBase], once there is no time for more tries. A base that has failed then
+// has the failure, unless the change seems to have it clearly more often.
+func OfBaseAtLast(base, changed Tally) Answer {
+	if base.Failed > 0 && growth(base, changed) < clearly {
+		return Present
+	}
+	return OfBase(base, changed)
+}
+
+// clearly is the factor by which a change must have raised the rate of an old failure.
+const clearly = 4
+
+func growth(base, changed Tally) float64 {
+	return float64(changed.Failed*base.Tries) / float64(max(1, base.Failed*changed.Tries))
 }
 
 // OfCause is the rule for runs that leave out some faults, whose control has them all. Four failing

@@ -96,3 +96,11 @@ func TestABisectionDoesNotBlameACommitForARarerBug(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLastAnswerNeedsAFailureOfTheBaseAndASimilarRate(t *testing.T) {
+	for failed, want := range map[[2]int]Answer{{1, 3}: Present, {0, 0}: Undecided, {0, 3}: Undecided, {1, 4}: Undecided, {1, 20}: Rarer, {0, 20}: Absent} {
+		if got := OfBaseAtLast(Tally{Failed: failed[0], Tries: 25}, Tally{Failed: failed[1], Tries: 25}); got != want {
+			t.Errorf("%d and %d failures in 25 tries give %d, want %d", failed[0], failed[1], got, want)
+		}
+	}
+}
