@@ -29,6 +29,7 @@ import (
 	"rift/cmd/internal/command/root"
 	"rift/cmd/internal/command/setupcmd"
 	"rift/cmd/internal/early"
+	"rift/cmd/internal/program/emulator"
 	"rift/cmd/internal/program/reexec"
 	"rift/cmd/nodecmd"
 	"rift/harness"
@@ -57,6 +58,10 @@ func Main(additions ...Addition) {
 	}
 	if len(os.Args) > 1 && os.Args[1] == control.Word {
 		fmt.Fprintln(os.Stderr, "rift:", objectstore.Main(os.Args[2:]))
+		os.Exit(command.ExitFailed)
+	}
+	if len(os.Args) == 2 && os.Args[1] == emulator.InitWord {
+		fmt.Fprintln(os.Stderr, "rift:", emulator.Init())
 		os.Exit(command.ExitFailed)
 	}
 	// When it panics or runs out of memory, the Go runtime exits with 2, which means unknown here.
@@ -96,7 +101,7 @@ func announceStop(limit time.Duration) {
 func hasRun(args []string) bool {
 	words := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return strings.HasPrefix(arg, "-") })
 	quiet := []string{reexec.EnclosedCommand, resultcmd.ServeName, harness.AgentCommand, trial.WorkerCommand}
-	return !sidecar.Inside() && (len(words) == 0 || !slices.Contains(quiet, words[0]))
+	return !sidecar.Inside() && !emulator.Inside() && (len(words) == 0 || !slices.Contains(quiet, words[0]))
 }
 
 func init() { early.End() }

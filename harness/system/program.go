@@ -74,8 +74,8 @@ var NodeWord string
 
 // program finds the program of a reference node, and the arguments that come before the node's own.
 // The program node that was built with rift comes first: it is smaller than rift, and starts
-// faster.
-func (s Reference) program() (path string, args []string, err error) {
+// faster. But a simulated run depends on its program, and an installation has only rift.
+func (s Reference) program(simulated bool) (path string, args []string, err error) {
 	if s.Bin != "" {
 		return s.Bin, wordFor(s.Bin), nil
 	}
@@ -85,7 +85,7 @@ func (s Reference) program() (path string, args []string, err error) {
 	}
 	beside, built := filepath.Join(filepath.Dir(self), "node"), filepath.Join("bin", "node")
 	switch {
-	case isReference(beside):
+	case isReference(beside) && (!simulated || NodeWord == ""):
 		return beside, nil, nil
 	case NodeWord != "":
 		return self, []string{NodeWord}, nil

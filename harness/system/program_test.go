@@ -63,7 +63,7 @@ func TestRiftIsTheNodeWhereThereIsNoOther(t *testing.T) {
 	if err := errors.Join(os.Mkdir("bin", 0o755), os.WriteFile("bin/node", []byte("#!/bin/sh\n"), 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	if path, _, err := (Reference{}).program(); err == nil {
+	if path, _, err := (Reference{}).program(false); err == nil {
 		t.Errorf("%s is no reference node", path)
 	}
 	NodeWord = "node"

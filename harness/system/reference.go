@@ -124,7 +124,7 @@ func (s Reference) command(t history.Test) (l harness.Launch, err error) {
 	switch {
 	case t.OnWasm(): // nodes run the program for WebAssembly
 	case t.Cluster != history.Kubernetes:
-		l.Program, l.Args, err = s.program()
+		l.Program, l.Args, err = s.program(t.Engine == history.Native)
 	case s.Bin != "":
 		err = errors.New("--bin is not supported on Kubernetes, where the reference node runs from Rift's own image")
 	case slices.Contains([]string{"node", "node-etcd", "node-go"}, t.System): // the others need stable addresses

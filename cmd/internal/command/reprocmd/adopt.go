@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -42,6 +43,9 @@ Cases go into ./regressions. In a checkout of Rift, they go where
 		Example: "  rift adopt store/latest\n  rift adopt store/latest --as lost-ack-at-isolated-leader",
 		Args:    command.OneRun,
 		RunE: func(c *cobra.Command, args []string) error {
+			if err := a.ReachSimulation(c.Context(), history.LoadRecords(args[0]).Test.Engine); err != nil {
+				return err
+			}
 			pool := a.Pool(history.Simulated, store, trial.Limits{})
 			defer pool.Close()
 			return regression.Adopt(c.Context(), pool, args[0], o)
@@ -102,6 +106,15 @@ func (a app) regress(ctx context.Context, pool *trial.Pool, paths []string, prog
 			return usage.Errorf("%s has no test cases; save one with `rift adopt`", path)
 		}
 		cases = append(cases, found...)
+	}
+	isNative := func(path string) bool {
+		c, _ := regression.Read(path) // the error is reported below
+		return c.Test.Engine == history.Native
+	}
+	if slices.ContainsFunc(cases, isNative) {
+		if err := a.ReachSimulation(ctx, history.Native); err != nil {
+			return err
+		}
 	}
 	var failed error
 	var tested string

@@ -86,7 +86,7 @@ func (a app) bisect(ctx context.Context, dir string, o bisectFlags) error {
 	if run.Test.Program != nil && o.program == "" || run.Test.SystemFile == "" && o.program+o.system == "" {
 		return usage.Errorf("no system file names the program that %s has tested; pass the one that each commit builds with --bin", dir)
 	}
-	pool, err := a.poolFor(run, o.store)
+	pool, err := a.poolFor(ctx, run, o.store)
 	if err != nil {
 		return err
 	}

@@ -132,7 +132,7 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if err != nil {
 		return err
 	}
-	pool, err := a.poolFor(run, o.store)
+	pool, err := a.poolFor(ctx, run, o.store)
 	if err != nil {
 		return err
 	}

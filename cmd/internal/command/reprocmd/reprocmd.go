@@ -3,6 +3,7 @@ package reprocmd
 
 import (
 	"cmp"
+	"context"
 
 	"github.com/spf13/cobra"
 
@@ -33,8 +34,11 @@ func (r *repeatFlags) add(c *cobra.Command) {
 }
 
 // poolFor returns the pool that repeats a run, on the machines that the flags name.
-func (a app) poolFor(run *history.Run, store string) (*trial.Pool, error) {
+func (a app) poolFor(ctx context.Context, run *history.Run, store string) (*trial.Pool, error) {
 	if err := cmp.Or(a.CheckNamespaceFor(run.Test), a.CheckHostsFor(run.Test)); err != nil {
+		return nil, err
+	}
+	if err := a.ReachSimulation(ctx, run.Test.Engine); err != nil {
 		return nil, err
 	}
 	return a.Pool(run.Test.Cluster, store, trial.Limits{}), nil

@@ -95,7 +95,7 @@ func (a app) shrink(ctx context.Context, dir string, o shrinkFlags) error {
 	if !run.Test.OnWasm() && !o.budgetGiven {
 		o.Budget = shrinker.NodesBudget
 	}
-	if o.Pool, err = a.poolFor(run, o.store); err != nil {
+	if o.Pool, err = a.poolFor(ctx, run, o.store); err != nil {
 		return err
 	}
 	defer o.Pool.Close()

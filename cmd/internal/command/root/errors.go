@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"rift/cmd/internal/command"
+	"rift/cmd/internal/program/emulator"
+	"rift/harness/sim/native"
 	"rift/internal/base/cli/nearest"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
@@ -30,6 +32,9 @@ func fail(c *cobra.Command, err error) int {
 // printError prints the error of command c and returns the usual exit code for it.
 func printError(c *cobra.Command, err error) int {
 	fmt.Fprintln(c.ErrOrStderr(), "rift:", Explain(err))
+	if _, missing := emulator.Find(); errors.Is(err, native.ErrUnavailable) && errors.Is(missing, emulator.ErrMissing) {
+		fmt.Fprintln(c.ErrOrStderr(), "rift: or", missing)
+	}
 	if !usage.Is(err) {
 		return command.ExitFailed
 	}

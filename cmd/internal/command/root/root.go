@@ -36,7 +36,7 @@ func Run(ctx context.Context, args []string, out, errOut io.Writer) int {
 		return fail(c, err)
 	}
 	c, err := root.ExecuteContextC(ctx)
-	if err == nil || errors.Is(err, syscall.EPIPE) { // the reader has seen enough
+	if err == nil || errors.Is(err, command.ErrEmulated) || errors.Is(err, syscall.EPIPE) { // the reader may have seen enough
 		return a.Exit
 	}
 	return fail(c, err)

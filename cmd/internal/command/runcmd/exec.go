@@ -44,7 +44,10 @@ func (a app) build(ctx context.Context, c suite.Command) ([]history.Exec, error)
 	if err != nil {
 		return nil, err
 	}
-	return programs, native.Able(ctx)
+	if err := native.Able(ctx); err != nil {
+		return nil, cmp.Or(a.ReachSimulation(ctx, history.Native), err)
+	}
+	return programs, nil
 }
 
 // survey builds a command, and plans its test.

@@ -139,7 +139,10 @@ func (a app) sim(c *cobra.Command, o *simFlags) error {
 		return a.simulateFrom(ctx, o)
 	}
 	spec, err := o.spec(c)
-	switch err := cmp.Or(err, checkPlatform(ctx, spec.Test.Engine)); {
+	if err == nil {
+		err = a.reachEngine(ctx, spec.Test.Engine)
+	}
+	switch {
 	case err != nil:
 		return err
 	case o.search.seeds != "":
@@ -162,11 +165,11 @@ func (a app) simulateFrom(ctx context.Context, o *simFlags) error {
 	return err
 }
 
-// checkPlatform returns an error if this platform lacks an engine. Otherwise, a search or a soak
-// would only find that out in each of its runs.
-func checkPlatform(ctx context.Context, engine string) error {
+// reachEngine is like [command.App.ReachSimulation], but also returns an error if this platform
+// lacks the engine. Otherwise, a search or a soak would only find that out in each of its runs.
+func (a app) reachEngine(ctx context.Context, engine string) error {
 	if engine != history.Native || runtime.GOOS == "linux" && runtime.GOARCH == "amd64" {
-		return nil
+		return a.ReachSimulation(ctx, engine)
 	}
 	return native.Able(ctx)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"rift/cmd/internal/command"
+	"rift/cmd/internal/program/emulator"
 	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/base/cli/usage"
@@ -240,7 +241,7 @@ func (a app) soak(c *cobra.Command, o *soakFlags) error {
 	defer s.Unlock()
 	defer s.Pool.Close()
 	fmt.Fprintf(a.Out, "seed %d\ndirectory %s\n", s.Record.Seed, s.Dir)
-	if s.Record.Command == nil {
+	if s.Record.Command == nil && !emulator.Inside() { // there, every other run would seem dead
 		a.Runner(o.cluster, o.store).Sweep(c.Context())
 	}
 	err = a.work(c.Context(), s)

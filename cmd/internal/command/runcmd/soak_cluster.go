@@ -1,6 +1,7 @@
 package runcmd
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 
@@ -10,6 +11,7 @@ import (
 	"rift/cmd/internal/program/reexec"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/sim/native"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/search/stores"
@@ -23,18 +25,21 @@ const fallbackCost = "On real nodes, tests run one at a time and in real time, s
 
 // chooseCluster moves a soak into the simulation if no cluster is given and its system runs there.
 // There it uses every core, and every failure repeats. It returns a note that says where the soak
-// runs, or "" if there was no choice.
-func (a app) chooseCluster(c *cobra.Command, o *soakFlags) string {
+// runs, or "" if there was no choice. It returns an error if the soak cannot run here at all.
+func (a app) chooseCluster(c *cobra.Command, o *soakFlags) (string, error) {
 	s, err := runspec.FindSystem(o.test.System, o.test.Program)
 	_, reference := s.(harness.Simulated)
 	switch {
 	case err != nil || c.Flags().Changed("cluster") || harness.TraitsOf(s).Cluster == history.Kubernetes:
-		return ""
+		return "", nil
 	case reference && !reexec.Nowhere(c.Context()):
-		return ""
+		return "", nil
 	case reference:
 		_ = c.Flags().Set("cluster", history.Simulated) // as below
-		return shell.Advice("running in the simulation, because this machine cannot run real nodes (`rift doctor` explains why)")
+		return shell.Advice("running in the simulation, because this machine cannot run real nodes (`rift doctor` explains why)"), nil
+	}
+	if refused := native.Able(c.Context()); errors.Is(refused, native.ErrUnavailable) && reexec.Nowhere(c.Context()) {
+		return "", cmp.Or(a.ReachSimulation(c.Context(), history.Native), refused)
 	}
 	simulated := *o
 	simulated.cluster, simulated.test.Set = history.Simulated, maps.Clone(o.test.Set)
@@ -47,12 +52,12 @@ func (a app) chooseCluster(c *cobra.Command, o *soakFlags) string {
 	}
 	if errors.As(err, new(stores.StartError)) {
 		o.failedStart = terminal.Escape(err.Error())
-		return "running on real nodes, in case they start; in the simulation, the store did not: " + o.failedStart + "\n" + fallbackCost
+		return "running on real nodes, in case they start; in the simulation, the store did not: " + o.failedStart + "\n" + fallbackCost, nil
 	} else if err != nil {
-		return "running on real nodes, because the simulation cannot run this soak: " + terminal.Escape(err.Error()) + "\n" + fallbackCost
+		return "running on real nodes, because the simulation cannot run this soak: " + terminal.Escape(err.Error()) + "\n" + fallbackCost, nil
 	}
 	_ = c.Flags().Set("cluster", history.Simulated) // so that it is recorded for --resume
-	return "running in the simulation (--cluster auto uses real nodes)"
+	return "running in the simulation (--cluster auto uses real nodes)", nil
 }
 
 // chooseDisk leaves out the faults that need a lossy disk if a soak's nodes will be processes of a

@@ -69,12 +69,16 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	}
 	var notes []string
 	if o.command == nil {
-		notes = []string{a.chooseCluster(c, o), chooseDisk(c, o)}
+		chosen, err := a.chooseCluster(c, o)
+		if err != nil {
+			return nil, err
+		}
+		notes = []string{chosen, chooseDisk(c, o)}
 	}
 	if err := a.prepareSoak(c, o); err != nil {
 		return nil, err
 	}
-	if err := checkPlatform(c.Context(), o.series.Options.Engine); err != nil {
+	if err := a.reachEngine(c.Context(), o.series.Options.Engine); err != nil {
 		return nil, err
 	}
 	dir := filepath.Join(o.store, o.test.Name)
@@ -216,6 +220,9 @@ func (a app) resumeSoak(c *cobra.Command, now soakFlags, dir string, record *rep
 	}
 	begun.SetContext(c.Context())
 	if err := a.prepareSoak(begun, &o); err != nil {
+		return nil, err
+	}
+	if err := a.reachEngine(c.Context(), o.series.Options.Engine); err != nil {
 		return nil, err
 	}
 	s, err := a.newSoak(o, dir, record)

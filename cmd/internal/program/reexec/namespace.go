@@ -14,6 +14,7 @@ import (
 
 	"rift/harness"
 	"rift/internal/base/cli/interrupt"
+	"rift/internal/base/host/remedy"
 	"rift/internal/base/host/userns"
 	"rift/internal/base/remote/sshconn"
 )
@@ -42,10 +43,16 @@ func Enclosed(ctx context.Context) bool { return ctx.Value(enclosedKey{}) != nil
 
 // allowNamespaces returns what to do if user namespaces are refused.
 func allowNamespaces() string {
-	if r := userns.Remedy(); r.Text != "" {
+	switch r := userns.Remedy(); {
+	case r.Text == "" && os.Geteuid() == 0:
+		return userns.Unconfine
+	case r.Text == "":
+		return "run rift as root"
+	case os.Geteuid() == 0 || remedy.InContainer(): // root lacks the capabilities too
+		return r.String()
+	default:
 		return r.String() + ", or run rift as root"
 	}
-	return "run rift as root"
 }
 
 // inUserNamespace runs the command on a local cluster, as root in a user namespace.

@@ -75,7 +75,7 @@ func tryForwarding(ctx context.Context, tag string) Finding {
 func tryUserNamespaces(ctx context.Context) Finding {
 	f := Finding{Name: "user namespaces", Saw: "started rift in one", Available: true}
 	if _, err := reexec.FindEnclosure(ctx); err != nil {
-		f.fail(err, cmp.Or(userns.Remedy(), remedy.Remedy{Text: "remove what confines this process, such as a chroot, a seccomp filter or an AppArmor profile"}))
+		f.fail(err, cmp.Or(userns.Remedy(), remedy.Remedy{Text: userns.Unconfine}))
 	}
 	return f
 }

@@ -26,5 +26,10 @@ func InContainer() bool {
 			return true
 		}
 	}
-	return os.Getenv("container") != ""
+	// Container runtimes hide this file behind /dev/null.
+	keys, err := os.Stat("/proc/keys")
+	return os.Getenv("container") != "" || InPod() || err == nil && keys.Mode()&os.ModeDevice != 0
 }
+
+// InPod reports whether this process runs in a pod of Kubernetes.
+func InPod() bool { return os.Getenv("KUBERNETES_SERVICE_HOST") != "" }

@@ -16,8 +16,11 @@ import (
 // mount in it. It returns the zero value if no known setting forbids them.
 func Remedy() remedy.Remedy {
 	program, _ := os.Executable() // it works wherever /proc can be read
-	return process{proc: os.DirFS("/proc"), program: program, root: os.Geteuid() == 0, contained: remedy.InContainer()}.remedy()
+	return process{proc: os.DirFS("/proc"), program: program, root: os.Geteuid() == 0, contained: remedy.InContainer(), inPod: remedy.InPod()}.remedy()
 }
+
+// Unconfine is the advice if [Remedy] has none.
+const Unconfine = "remove what confines this process, such as a chroot, a seccomp filter or an AppArmor profile"
 
 // A process is what decides about its user namespaces.
 type process struct {
@@ -25,25 +28,20 @@ type process struct {
 	program   string
 	root      bool
 	contained bool
+	inPod     bool
 }
 
 const (
 	restricted       = "sys/kernel/apparmor_restrict_unprivileged_userns" // from Ubuntu 24.04 on
 	containerProfile = "rift-container"
-	startContainer   = "start the container with --security-opt seccomp=unconfined --security-opt systempaths=unconfined --security-opt apparmor="
 )
 
 func (p process) remedy() remedy.Remedy {
 	switch {
 	case p.has("sys/user/max_user_namespaces", "0"):
 		return sysctl("user.max_user_namespaces=10000")
-	case p.contained && p.has(restricted, "1"): // it applies to an unconfined container too
-		return remedy.Remedy{
-			Text:    startContainer + containerProfile + ", after adding that AppArmor profile on the host",
-			Command: addProfile(containerProfile, ""),
-		}
 	case p.contained:
-		return remedy.Remedy{Text: startContainer + "unconfined"}
+		return p.containerRemedy()
 	case p.root:
 	case p.has("sys/kernel/unprivileged_userns_clone", "0"):
 		return sysctl("kernel.unprivileged_userns_clone=1")
@@ -51,6 +49,29 @@ func (p process) remedy() remedy.Remedy {
 		return appArmor(p.program)
 	}
 	return remedy.Remedy{}
+}
+
+// containerRemedy lifts only those restrictions that the container has.
+func (p process) containerRemedy() (r remedy.Remedy) {
+	var options, fields []string
+	if status, _ := fs.ReadFile(p.proc, "self/status"); strings.Contains(string(status), "\nSeccomp:\t2") { // it is readable
+		options, fields = append(options, "seccomp=unconfined"), append(fields, "seccompProfile: {type: Unconfined}")
+	}
+	switch profile, _ := fs.ReadFile(p.proc, "self/attr/apparmor/current"); { // it is missing without AppArmor
+	case strings.HasPrefix(string(profile), containerProfile):
+	case p.has(restricted, "1"): // it applies to an unconfined container too
+		options = append(options, "apparmor="+containerProfile)
+		fields = append(fields, "appArmorProfile: {type: Localhost, localhostProfile: "+containerProfile+"}")
+		r = remedy.Remedy{Text: ", after adding that AppArmor profile on the host", Command: addProfile(containerProfile, "")}
+	case strings.Contains(string(profile), "(enforce)"):
+		options, fields = append(options, "apparmor=unconfined"), append(fields, "appArmorProfile: {type: Unconfined}")
+	}
+	if len(options) > 0 && p.inPod {
+		r.Text = "add " + strings.Join(fields, " and ") + " to the pod's securityContext" + r.Text
+	} else if len(options) > 0 {
+		r.Text = "start the container with --security-opt " + strings.Join(options, " --security-opt ") + r.Text
+	}
+	return r
 }
 
 func (p process) has(file, value string) bool {

@@ -15,14 +15,16 @@ func TestTheRemedyFitsTheCause(t *testing.T) {
 		debian   = "sys/kernel/unprivileged_userns_clone"
 		ubuntu   = "sys/kernel/apparmor_restrict_unprivileged_userns"
 		profile  = "self/attr/apparmor/current"
+		status   = "self/status"
+		filtered = "Name:\trift\nSeccomp:\t2"
 		nothing  = ""
 		appArmor = `profile rift-usr-bin "/usr/bin/rift" flags=(unconfined) { userns, }`
 	)
 	type files = map[string]string
 	for name, c := range map[string]struct {
-		files           files
-		root, contained bool
-		want            string
+		files                  files
+		root, contained, inPod bool
+		want                   string
 	}{
 		"no restriction":        {files: files{limit: "100", debian: "1", ubuntu: "0", profile: "unconfined"}, want: nothing},
 		"a limit":               {files: files{limit: "0"}, root: true, want: "user.max_user_namespaces=10000"},
@@ -31,13 +33,16 @@ func TestTheRemedyFitsTheCause(t *testing.T) {
 		"Ubuntu, as root":       {files: files{ubuntu: "1", profile: "unconfined"}, root: true, want: nothing},
 		"Ubuntu with a profile": {files: files{ubuntu: "1", profile: "rift-usr-bin (unconfined)"}, want: nothing},
 		"a container on Ubuntu": {files: files{ubuntu: "1", profile: "unconfined"}, contained: true, want: "apparmor=rift-container"},
-		"another container":     {contained: true, want: "apparmor=unconfined"},
+		"a default container":   {files: files{status: filtered, profile: "docker-default (enforce)"}, contained: true, want: "seccomp=unconfined --security-opt apparmor=unconfined"},
+		"a dev container":       {files: files{profile: "docker-default (enforce)"}, contained: true, want: "with --security-opt apparmor=unconfined"},
+		"a pod":                 {files: files{status: filtered}, contained: true, inPod: true, want: "add seccompProfile: {type: Unconfined} to"},
+		"an open container":     {contained: true, want: nothing},
 	} {
 		proc := make(fstest.MapFS)
 		for file, value := range c.files {
 			proc[file] = &fstest.MapFile{Data: []byte(value + "\n")}
 		}
-		r := process{proc, "/usr/bin/rift", c.root, c.contained}.remedy()
+		r := process{proc, "/usr/bin/rift", c.root, c.contained, c.inPod}.remedy()
 		if got := r.Text + r.Command; !strings.Contains(got, c.want) || (got == nothing) != (c.want == nothing) {
 			t.Errorf("%s: got %+v, want %q", name, r, c.want)
 		}
