@@ -23,7 +23,7 @@ jobs:
       - name: Chaos
         run: |
           faults=$(sudo env "PATH=$PATH" "GITHUB_STEP_SUMMARY=$GITHUB_STEP_SUMMARY" .github/faults kill partition pause clock)
-          sudo env "PATH=$PATH" make chaos CHAOS_NEMESIS="${faults/kill/kill:leader}"
+          sudo env "PATH=$PATH" "GOCACHE=$(go env GOCACHE)" "GOPATH=$(go env GOPATH)" make chaos CHAOS_NEMESIS="${faults/kill/kill:leader}"
       - name: Summary
         if: always()
         run: |
@@ -35,4 +35,5 @@ jobs:
         with:
           name: chaos
           path: store/chaos
+          retention-days: 3
           if-no-files-found: ignore

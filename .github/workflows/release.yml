@@ -1,4 +1,4 @@
-# Publishes the packages of a tag such as v1.2.0. The URL of the .deb is what `rift init` needs as RIFT_PACKAGE.
+# Publishes the packages of a tag such as v1.2.0. Their `rift init` writes workflows that install the same .deb.
 name: release
 
 on:
@@ -24,7 +24,7 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version-file: go.mod
-      - run: make package VERSION="${GITHUB_REF_NAME#v}"
+      - run: make package VERSION="${GITHUB_REF_NAME#v}" DOWNLOADS="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
       - name: Try the package
         run: |
           sudo apt-get install -y ./bin/packages/rift_*_amd64.deb

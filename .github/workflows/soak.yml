@@ -1,4 +1,5 @@
 # A night of random tests, generated from one seed: docs/guides/soak.md. The artifact opens without a network: soak.html, with the runs' reports beside it.
+# It takes 9,000 minutes a month, and up to 5 GB for each artifact. Both are free only in a public repository.
 name: soak
 
 on:
@@ -27,3 +28,4 @@ jobs:
           system: reference
           time: ${{ inputs.time || '5h' }}
           flags: --disk-budget 5GB
+          retention-days: 14

@@ -133,6 +133,7 @@ type Test struct {
 	Replay  string    `json:"replay,omitempty"`
 	Started time.Time `json:"started,omitzero"`
 	Version string    `json:"version,omitempty"` // of Rift
+	Go      string    `json:"go,omitempty"`      // the release of Go that has built Rift
 	// facts about the system: version, image digest, ...
 	Subject map[string]string `json:"subject,omitempty"`
 	// each node's command line, without secrets

@@ -22,10 +22,16 @@ inputs:
     default: ""
   flags:
     description: More flags for `rift soak`, separated by spaces.
-    default: --disk-budget 2GB
+    default: --disk-budget 150MB
   package:
-    description: The URL of Rift's .deb. Without it, the action builds Rift from its own source.
+    description: The URL of Rift's .deb. Without it, the action builds Rift from its own source, and caches that build.
     default: ""
+  token:
+    description: A bearer token for that URL, if it is private. A pull request from a fork gets no secrets.
+    default: ""
+  retention-days:
+    description: For how many days the artifact is kept.
+    default: "3"
   name:
     description: The name of the artifact and the cache. It must differ between the soaks of a workflow.
     default: rift
@@ -33,16 +39,34 @@ inputs:
 runs:
   using: composite
   steps:
+    - name: Identify Rift's source
+      id: source
+      if: inputs.package == ''
+      shell: bash
+      run: |
+        cd "$GITHUB_ACTION_PATH/../../.."
+        sum=$(find . \( -name .git -o -path ./bin \) -prune -o -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum)
+        echo "key=rift-build-$RUNNER_ARCH-${sum%% *}" >> "$GITHUB_OUTPUT"
+    - uses: actions/cache/restore@v5
+      id: built
+      if: inputs.package == ''
+      with:
+        path: ${{ runner.temp }}/rift-build
+        key: ${{ steps.source.outputs.key }}
     - name: Install Rift
       shell: bash
       env:
         PACKAGE: ${{ inputs.package }}
+        TOKEN: ${{ inputs.token }}
       run: |
         sudo apt-get update # systems with Debian packages need current lists, too
         if [ -n "$PACKAGE" ]; then
-          curl -fsSL -o "$RUNNER_TEMP/rift.deb" "$PACKAGE"
+          curl -fsSL -o "$RUNNER_TEMP/rift.deb" -H 'Accept: application/octet-stream' ${TOKEN:+--oauth2-bearer "$TOKEN"} "$PACKAGE"
           sudo apt-get install -y --no-install-recommends "$RUNNER_TEMP/rift.deb"
-        else
+          exit
+        fi
+        built=$RUNNER_TEMP/rift-build
+        if [ ! -x "$built/bin/rift" ]; then
           # This Go is private to the step. The job's own toolchain, settings and caches stay as they are.
           source=$GITHUB_ACTION_PATH/../../.. private=$RUNNER_TEMP/rift-go
           mkdir -p "$private"
@@ -50,9 +74,14 @@ runs:
             tar -xz -C "$private"
           unset GOROOT GOOS GOARCH GOAMD64 GOEXPERIMENT GO111MODULE GOMODCACHE GOCACHEPROG
           PATH=$private/go/bin:$PATH GOENV=off GOWORK=off GOTOOLCHAIN=local GOFLAGS=-modcacherw GOPATH=$private/path GOCACHE=$private/cache \
-            make -C "$source" build stores
-          sudo env PATH=/usr/bin:/bin make -C "$source" install GO=none
+            make -C "$source" install PREFIX="$built"
         fi
+        sudo cp -R "$built/bin" "$built/lib" /usr/local/
+    - uses: actions/cache/save@v5
+      if: inputs.package == '' && steps.built.outputs.cache-hit != 'true'
+      with:
+        path: ${{ runner.temp }}/rift-build
+        key: ${{ steps.source.outputs.key }}
     # Rift runs as the job's user, for whom Ubuntu allows user namespaces only with a profile.
     - name: Allow user namespaces
       shell: bash
@@ -115,4 +144,5 @@ runs:
       with:
         name: ${{ inputs.name }}
         path: ${{ steps.results.outputs.dir }}/${{ inputs.name }}-${{ github.run_id }}-${{ github.run_attempt }}
+        retention-days: ${{ inputs.retention-days }}
         if-no-files-found: ignore

@@ -16,10 +16,11 @@ PATCHES      ?= $(if $(CI),required,optional)
 without_patch = if [ $(PATCHES) = required ]; then echo "make: a patch no longer applies; update harness/sim/$(1)" >&2; exit 1; fi; \
 	  echo "make: warning: $(2)" >&2
 
-# What `rift version` prints. VERSION is the number of a release.
+# What `rift version` prints. VERSION is the number of a release, and DOWNLOADS the URL of the directory with its packages.
 COMMIT       = $(shell git log -1 --format='%H %cI' 2>/dev/null)
 COMMIT_TIME  = $(or $(shell git log -1 --format=%ct 2>/dev/null),0)
-LDFLAGS      = $(STRIP) -X 'rift/internal/base/build.stamp=$(COMMIT)' $(if $(VERSION),-X main.version=$(VERSION))
+LDFLAGS      = $(STRIP) -X 'rift/internal/base/build.stamp=$(COMMIT)' $(if $(VERSION),-X main.version=$(VERSION)) \
+  $(if $(DOWNLOADS),-X rift/internal/base/build.Package=$(DOWNLOADS)/rift_$(VERSION)_amd64.deb)
 PACKAGE_VERSION = $(or $(VERSION),0.0.$(shell date -u -d @$(COMMIT_TIME) +%Y%m%d 2>/dev/null || date -u -r $(COMMIT_TIME) +%Y%m%d))
 
 # The reference node for the simulation, and an overlay that embeds it in rift.

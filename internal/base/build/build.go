@@ -11,6 +11,9 @@ import (
 // Release is the version number. Package main sets it.
 var Release = "dev"
 
+// Package is the URL of this release's Debian package, or "". `make package` sets it.
+var Package string
+
 // stamp is the commit and its date, such as "1f0c... 2026-05-04T10:00:00Z". The Makefile sets it
 // with -ldflags, because Go's own VCS stamping misses some repositories.
 var stamp string
@@ -55,6 +58,13 @@ func Read() Info {
 
 // Version returns the release, followed by the commit if that is known.
 func Version() string { return Read().version() }
+
+// Matches reports whether a recorded [Version] is that of this build, or of another with its commit.
+// A clone and a package have different releases.
+func Matches(version string) bool {
+	i := Read()
+	return version == i.version() || len(i.Commit) >= shortCommit && strings.HasSuffix(version, strings.TrimPrefix(i.version(), i.Release))
+}
 
 // shortCommit is the number of digits in an abbreviated commit.
 const shortCommit = 12

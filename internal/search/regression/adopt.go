@@ -297,7 +297,7 @@ func defaultName(t history.Test) string {
 
 // plain returns a test without the details of one particular run.
 func plain(t history.Test) history.Test {
-	t.Name, t.Command, t.Replay, t.Version, t.Subject, t.Program, t.Started = t.Workload, "", "", "", nil, nil, time.Time{}
+	t.Name, t.Command, t.Replay, t.Version, t.Go, t.Subject, t.Program, t.Started = t.Workload, "", "", "", "", nil, nil, time.Time{}
 	t.Launches = nil
 	return t
 }

@@ -3,8 +3,10 @@ package replay
 import (
 	"cmp"
 	"fmt"
+	"runtime"
 
 	"rift/harness/history"
+	"rift/internal/base/build"
 	"rift/internal/base/cli/shell"
 	"rift/internal/search/trial/runner"
 )
@@ -34,6 +36,9 @@ func explainDifference(run *history.Run, replay history.Replay, version, where s
 	switch {
 	case len(run.Problems) > 0:
 		return fmt.Errorf("%s; the run directory is damaged: %s", where, run.Problems[0])
+	case run.Test.Go != "" && run.Test.Go != runtime.Version() && (run.Test.Version == version || build.Matches(run.Test.Version)):
+		return fmt.Errorf("not identical, because the run came from a Rift that was built with %s, and this one with %s.\n%s\n%s.\n%s",
+			run.Test.Go, runtime.Version(), sameBuild, where, nextStep(replay))
 	case run.Test.Version != version:
 		return fmt.Errorf("not identical, because the run came from another build.\n%s\n%s.\n%s", sameBuild, where, nextStep(replay))
 	case run.Test.Engine == history.Native: // where has the cause

@@ -48,6 +48,10 @@ func TestADifferenceIsExplained(t *testing.T) {
 			t.Errorf("%s: mentions nondeterminism: %t, want %t: %v", tc.name, got, tc.nondeterministic, err)
 		}
 	}
+	older := &history.Run{Dir: original, Test: history.Test{Version: "v1", Go: "go1.1"}}
+	if err := checkIdentical(older, history.Replay{Dir: different}, "v1"); err == nil || !strings.Contains(err.Error(), "built with go1.1, and this one with go") {
+		t.Errorf("another release of Go: %v", err)
+	}
 }
 
 func TestAnotherBuildIsNoted(t *testing.T) {

@@ -150,7 +150,7 @@ func (r Replay) repeat(ctx context.Context, run *history.Run, t trial.Trial, wan
 
 // noteOtherBuild prints a note if another build of rift recorded the run.
 func noteOtherBuild(w io.Writer, run *history.Run) {
-	if run.Test.Version != build.Version() {
+	if !build.Matches(run.Test.Version) {
 		fmt.Fprintf(w, "rift: note: %s\n", otherBuild(run, build.Version()))
 	}
 }

@@ -38,5 +38,5 @@ func Existing(dir, name string) ([]File, error) {
 		p.Build = "make"
 	}
 	files := p.workflowFiles(found[0])
-	return lists.Filter(files, func(f File) bool { return f.Path != knownFile || !isFile(filepath.Join(dir, knownFile)) }), nil
+	return lists.Filter(files, func(f File) bool { return f.Path != p.atTop(knownFile) || !isFile(filepath.Join(dir, f.Path)) }), nil
 }

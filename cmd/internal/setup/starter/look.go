@@ -18,10 +18,10 @@ var composeFiles = []string{"compose.yaml", "compose.yml", "docker-compose.yaml"
 // Look proposes a plan based on what is in dir: a Compose file, a Go program, a Dockerfile or an
 // executable. If it finds none, the plan's Field is empty.
 func Look(dir string) Plan {
-	p := Plan{Name: dirName(dir), Calls: draftCalls(dir)}
+	p := Plan{Name: dirName(dir), Calls: draftCalls(dir), Subdirectory: subdirectory(dir)}
 	p.Client = p.usualClient()
 	if info, err := os.Stat(filepath.Join(dir, ".github")); err == nil && info.IsDir() {
-		p.Workflow = !isFile(filepath.Join(dir, workflowFile))
+		p.Workflow = !isFile(filepath.Join(dir, p.atTop(workflowFile)))
 	}
 	compose, all := composeFile(dir)
 	main, program := goProgram(dir)

@@ -26,6 +26,7 @@ type Plan struct {
 	Port         int      // 0: the protocol's default
 	Client       string   // the name of one of Clients
 	Workflow     bool     // whether to write a workflow for GitHub
+	Subdirectory string   // where the files go, from the top of their Git repository; may be empty
 	Calls        string   // the lines for the grpc client, if a .proto file suggests any
 	// Database is the Compose service that an application's checks can query, if there is one.
 	Database systemfile.Service
@@ -79,7 +80,7 @@ func (p *Plan) Choose(dir, field, value string) {
 	if p.Field == field && filepath.Clean(p.Value) == filepath.Clean(value) {
 		return
 	}
-	*p = Plan{Name: p.Name, Field: field, Value: value, Client: p.usualClient(), Calls: p.Calls, Port: 8080, Workflow: p.Workflow}
+	*p = Plan{Name: p.Name, Field: field, Value: value, Client: p.usualClient(), Calls: p.Calls, Port: 8080, Workflow: p.Workflow, Subdirectory: p.Subdirectory}
 	switch field {
 	case "program":
 		p.Name = systemfile.NameFor(filepath.Base(value))

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -13,10 +14,11 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"rift/harness/need"
+	"rift/internal/base/build"
 )
 
 func TestTheWorkflowBuildsTheProgramBeforeTheSoak(t *testing.T) {
-	for build, p := range map[string]Plan{
+	for command, p := range map[string]Plan{
 		"go build -o kv .":          {Name: "kv", Field: "program", Value: "./kv", Build: "go build -o kv .", Client: "http"},
 		"test -e './my kv' || make": {Name: "kv", Field: "program", Value: "./my kv", Client: "http"},
 	} {
@@ -33,9 +35,37 @@ func TestTheWorkflowBuildsTheProgramBeforeTheSoak(t *testing.T) {
 		if printed, err := exec.Command("sh", "-n", "-c", script).CombinedOutput(); err != nil {
 			t.Errorf("%v: %s\n%s", err, printed, script)
 		}
-		if before, _, soaks := strings.Cut(script, "rift soak kv.yaml"); !soaks || !strings.Contains(before, build) {
-			t.Errorf("%q must come before the soak:\n%s", build, script)
+		if before, _, soaks := strings.Cut(script, "rift soak kv.yaml"); !soaks || !strings.Contains(before, command) {
+			t.Errorf("%q must come before the soak:\n%s", command, script)
 		}
+	}
+}
+
+func TestTheWorkflowOfASubdirectoryGoesToTheTop(t *testing.T) {
+	top := t.TempDir()
+	dir := filepath.Join(top, "services", "my kv")
+	if err := errors.Join(os.MkdirAll(dir, 0o755), os.Mkdir(filepath.Join(top, ".git"), 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	if err := Write(dir, Look(dir).workflowFiles("kv.yaml")); err != nil {
+		t.Fatal(err)
+	}
+	text, _ := os.ReadFile(filepath.Join(top, workflowFile))
+	for _, want := range []string{`working-directory: "services/my kv"`, `path: "services/my kv/rift-store/last"`, "--known ../../" + knownFile} {
+		if !strings.Contains(string(text), want) || !isFile(filepath.Join(top, knownFile)) {
+			t.Errorf("%s is missing, or the workflow lacks %s:\n%s", knownFile, want, text)
+		}
+	}
+}
+
+// A pull request from a fork gets no variables and no secrets.
+func TestTheWorkflowInstallsItsOwnReleaseInAFork(t *testing.T) {
+	const url = "https://example.invalid/rift.deb"
+	build.Package = url
+	t.Cleanup(func() { build.Package = "" })
+	text := Plan{Name: "kv"}.workflow("kv.yaml")
+	if !strings.Contains(text, `RIFT_PACKAGE: "`+url) || regexp.MustCompile(`(vars|secrets)\.\w+ }}`).MatchString(text) {
+		t.Errorf("the workflow lacks %s, or needs a variable:\n%s", url, text)
 	}
 }
 
@@ -85,7 +115,7 @@ func TestWorkflowsPassActionlint(t *testing.T) {
 		t.Fatal(err)
 	}
 	generated := Plan{Name: "kv", Field: "program", Value: "./kv", Build: "go build -o kv ."}.workflow("kv.yaml")
-	texts := map[string]string{"generated": generated, "broken": strings.Replace(generated, "github.run_id", "github.run", 1)}
+	texts := map[string]string{"generated": generated, "below": Plan{Subdirectory: "my kv"}.workflow("kv.yaml"), "broken": strings.Replace(generated, "github.run_id", "github.run", 1)}
 	files, _ := filepath.Glob(root + "/.github/workflows/*.yml")
 	for _, file := range append(files, root+"/docs/examples/parts/matrix.yml") {
 		text, err := os.ReadFile(file)

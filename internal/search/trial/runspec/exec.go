@@ -59,7 +59,7 @@ func newExec(o Options) (s Spec, err error) {
 	exec.Program = cmp.Or(absolute(o.Program), exec.Program)
 	s.Test = history.Test{
 		Name: o.Name, System: exec.Name, Workload: execWorkload.Name, Exec: &exec, Cluster: history.Simulated, Engine: o.Engine, Nodes: 1,
-		Time: history.Duration(o.Time), Plan: o.Plan, Written: o.Written, Holds: o.Holds, Seed: o.Seed, Version: build.Version(),
+		Time: history.Duration(o.Time), Plan: o.Plan, Written: o.Written, Holds: o.Holds, Seed: o.Seed, Version: build.Version(), Go: build.Read().Go,
 	}
 	if s.Test.Date, err = o.Date.For(s.Test); err != nil {
 		return s, err

@@ -155,7 +155,7 @@ func (o Options) test(s Spec, clients int) history.Test {
 		Clump: history.Duration(o.Clump), Time: history.Duration(o.Time), OpTimeout: history.Duration(o.OpTimeout), Nemesis: o.Nemesis, Plan: o.Plan, Ops: o.Ops, Bugs: o.Bugs, Options: o.Set,
 		KnownPoints: o.KnownPoints, Holds: o.Holds, Swarm: o.Swarm, Promises: o.Promises, Written: o.Written,
 		Liveness: history.Duration(o.Liveness),
-		Without:  s.Workload.Without(s.System.Functions()), Seed: o.Seed, Engine: o.Engine, Version: build.Version(),
+		Without:  s.Workload.Without(s.System.Functions()), Seed: o.Seed, Engine: o.Engine, Version: build.Version(), Go: build.Read().Go,
 	}
 	if t.Upgrade, t.UpgradeFrom = o.versions(s.System); hasFile(o.System) {
 		t.SystemFile = o.System
