@@ -73,10 +73,8 @@ func Adopt(ctx context.Context, p *trial.Pool, dir string, o AdoptOptions) error
 		return usage.Errorf("%s: the run has no violation; use --mended to adopt it as a case that must pass", dir)
 	}
 	c, err := a.newCase(ctx)
-	if failure := new(Failure); errors.As(err, &failure) && failure.Dir != "" {
-		err = fmt.Errorf("%w\nThat run is in %s", err, failure.Dir)
-	} else if errors.Is(err, errNotReproduced) {
-		err = fmt.Errorf("%w; if you have fixed the bug, add --mended", err)
+	if err == nil {
+		err = a.confirm(ctx, &c)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot adopt %s: %w", dir, err)
@@ -114,7 +112,7 @@ func AdoptArgs(run *history.Run, program string) []string {
 	}
 }
 
-// newCase returns the run's case, with the absolute path of its system file, once it has passed.
+// newCase returns the run's case, with the absolute path of its system file.
 func (a *adoption) newCase(ctx context.Context) (c Case, err error) {
 	file, mended, err := a.system()
 	if err != nil {
@@ -129,8 +127,21 @@ func (a *adoption) newCase(ctx context.Context) (c Case, err error) {
 	case len(symptoms) > 0 && a.run.Test.Engine == history.Native:
 		return a.guard(ctx, file, finding.ToFix(a.run, a.report))
 	}
-	c.Doc, err = c.check(ctx, a.pool, a.Program)
-	return c, err
+	return c, nil
+}
+
+// confirm returns an error unless a case passes. It describes a case that has no description yet.
+func (a *adoption) confirm(ctx context.Context, c *Case) error {
+	result, err := c.check(ctx, a.pool, a.Program)
+	switch c.Doc = cmp.Or(c.Doc, result.Reason); {
+	case errors.Is(err, errNotReproduced):
+		return fmt.Errorf("%w; if you have fixed the bug, add --mended", err)
+	case err != nil || result.Outcome == fix.Fixed:
+		return err
+	case result.Dir != "":
+		result.Reason += "\nThat run is in " + result.Dir
+	}
+	return errors.New(result.Reason)
 }
 
 // system returns the system file that the case tests, and whether that is meant to have the fix.
@@ -164,8 +175,8 @@ func (a *adoption) isElsewhere(file string) bool {
 	return filepath.Base(runspec.FileInCheckout(a.run)) == filepath.Base(file) && !strings.HasPrefix(file, here+"/")
 }
 
-// guard returns the case that fails if a run's failures come back, once the new build has passed
-// it. It has as many tries as the old build would pass by a chance of 1 in 100.
+// guard returns the case that fails if a run's failures come back. It has as many tries as the
+// old build would pass by a chance of 1 in 100.
 func (a *adoption) guard(ctx context.Context, file string, wanted []finding.Want) (c Case, err error) {
 	const minTries, maxTries = 6, 60
 	p, run := a.pool, a.run
@@ -175,7 +186,7 @@ func (a *adoption) guard(ctx context.Context, file string, wanted []finding.Want
 	}
 	now := t
 	now.Exec = cmp.Or(a.fixed, t.Exec)
-	s, err := subject(ctx, p, t, wanted, commandOf(now))
+	s, err := SubjectOf(ctx, p, t, wanted, commandOf(now))
 	if err != nil {
 		return c, err
 	}
@@ -197,8 +208,7 @@ func (a *adoption) guard(ctx context.Context, file string, wanted []finding.Want
 	} else if rate.Tries > 0 {
 		return c, fmt.Errorf("the old build passes all %d tries, so the case would not notice if the bug came back; shrink the run first", rate.Tries)
 	}
-	_, err = c.check(ctx, p, a.Program)
-	return c, err
+	return c, nil
 }
 
 // write saves a case, with the path of its system file relative to it.

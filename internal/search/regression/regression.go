@@ -80,46 +80,42 @@ func (c Case) Program(path string) string {
 }
 
 // Check reruns a case with the node binary at path, or with the system's own if path is empty. The
-// case must reproduce its violation with its planted bugs, and have none without them. Check
-// returns a description of the result. The error is a [*Failure] if the case ran, but did not pass.
-func Check(ctx context.Context, p *trial.Pool, c Case, path string) (shown string, err error) {
-	if shown, err = c.check(ctx, p, path); err != nil || len(c.Test.Bugs) == 0 || c.Tries > 0 {
-		return shown, err
-	}
+// case must reproduce its violation with its planted bugs, and have none without them. If it does,
+// the outcome is [fix.Fixed].
+func Check(ctx context.Context, p *trial.Pool, c Case, path string) (fix.Result, error) {
+	result, err := c.check(ctx, p, path)
 	bugs := c.Test.Bugs
-	c.Test.Bugs, c.Violation, c.Symptom = nil, history.Violation{}, finding.Symptom{}
-	if _, err := c.check(ctx, p, path); err != nil {
-		return shown, fmt.Errorf("without %v: %w", bugs, err)
+	if err != nil || result.Outcome != fix.Fixed || len(bugs) == 0 || c.Tries > 0 {
+		return result, err
 	}
-	return shown, nil
+	c.Test.Bugs, c.Violation, c.Symptom = nil, history.Violation{}, finding.Symptom{}
+	healthy, err := c.check(ctx, p, path)
+	if healthy.Outcome != fix.Fixed {
+		result, result.Reason = healthy, fmt.Sprintf("without %v: %s", bugs, healthy.Reason)
+	}
+	return result, err
 }
 
 // check reruns the case as it is.
-func (c Case) check(ctx context.Context, p *trial.Pool, path string) (shown string, err error) {
+func (c Case) check(ctx context.Context, p *trial.Pool, path string) (result fix.Result, err error) {
 	c.Test.Cluster = history.Simulated
 	// A case that was adopted without its system file has brought along the files of its run.
 	b := &trial.Build{SystemFile: c.Test.SystemFile, Program: path, Origin: runspec.OriginOfFile(c.Test.SystemFile)}
 	if path != "" {
 		b.Origin = b.Origin.ForOtherBuild()
 	}
-	s, err := subject(ctx, p, c.Test, c.Fixed, commandOf(c.Test))
+	s, err := SubjectOf(ctx, p, c.Test, c.Fixed, commandOf(c.Test))
 	if err != nil {
-		return "", err
+		return result, err
 	}
 	if c.Test = s.Renew(c.Test); c.Tries == 0 && c.Violation != (history.Violation{}) {
 		return c.reproduce(ctx, p, b)
 	}
-	result, err := fix.Guard{Test: c.Test, Subject: s, Bug: c.Bug, Tries: c.Tries}.Check(ctx, p, b)
-	switch verdict := result.Outcome.Verdict(); {
-	case err != nil:
-		return "", err
-	case verdict == checker.Invalid:
+	result, err = fix.Guard{Test: c.Test, Subject: s, Bug: c.Bug, Tries: c.Tries}.Check(ctx, p, b)
+	if result.Outcome.Verdict() == checker.Invalid {
 		result.Reason = fmt.Sprintf("expected no violation, but found %v: %s", store.Violations(result.Report), result.Report.Reason)
-		fallthrough
-	case verdict == checker.Unknown:
-		return "", &Failure{Verdict: verdict, Reason: result.Reason, Dir: result.Dir}
 	}
-	return result.Reason, nil
+	return result, err
 }
 
 // maxSeeds is how many consecutive seeds to try before concluding that a case does not reproduce
@@ -129,19 +125,19 @@ const maxSeeds = 5
 // errNotReproduced is wrapped by the error of a case that lacks the violation that it expects.
 var errNotReproduced = errors.New("not reproduced")
 
-// reproduce looks for the violation that the case expects, and returns the verdict's reason.
-func (c Case) reproduce(ctx context.Context, p *trial.Pool, b *trial.Build) (string, error) {
+// reproduce looks for the violation that the case expects.
+func (c Case) reproduce(ctx context.Context, p *trial.Pool, b *trial.Build) (fix.Result, error) {
 	var found []history.Violation
 	for made, err := range p.All(ctx, maxSeeds, replay.Of(c.Test, *b).WithLaterSeed) {
 		if err != nil {
-			return "", err
+			return fix.Result{}, err
 		}
 		if found = store.Violations(made.Report); c.shownBy(made.Report) {
-			return made.Report.Reason, nil
+			return fix.Result{Outcome: fix.Fixed, Reason: made.Report.Reason}, nil
 		}
 	}
 	last := cmp.Or(lists.Join(found, ", ", history.Violation.String), "no violation")
-	return "", fmt.Errorf("%v was %w with any of %d seeds; the last one found %s", c.Violation, errNotReproduced, maxSeeds, last)
+	return fix.Result{}, fmt.Errorf("%v was %w with any of %d seeds; the last one found %s", c.Violation, errNotReproduced, maxSeeds, last)
 }
 
 // shownBy reports whether a report has the failure that the case expects.
@@ -151,14 +147,3 @@ func (c Case) shownBy(report checker.Report) bool {
 	}
 	return finding.Shows(report, c.Symptom)
 }
-
-// A Failure is the error of a case that must have no violation, and has not passed.
-type Failure struct {
-	// Verdict is invalid if it had a violation, and unknown if too few tries had a verdict.
-	Verdict checker.Verdict
-	Reason  string
-	Dir     string // a run that shows it; may be empty
-}
-
-// Error returns the reason.
-func (f *Failure) Error() string { return f.Reason }

@@ -9,23 +9,14 @@ import (
 	"rift/internal/search/commands"
 	"rift/internal/search/fix"
 	"rift/internal/search/ledger/finding"
-	"rift/internal/search/replay"
 	"rift/internal/search/stores/nearby"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/suite"
 )
 
-// SubjectOf returns the subject that tests a fix of a run with some failures. For a command, it
-// builds c; if that is nil, the command stays the same.
-func SubjectOf(ctx context.Context, p *trial.Pool, run *history.Run, wanted []finding.Want, c *suite.Command) (fix.Subject, error) {
-	t, err := replay.Pattern(run)
-	if err != nil {
-		return nil, err
-	}
-	return subject(ctx, p, t, wanted, c)
-}
-
-func subject(ctx context.Context, p *trial.Pool, t history.Test, wanted []finding.Want, c *suite.Command) (_ fix.Subject, err error) {
+// SubjectOf returns the subject that tests a fix of some failures, given their test with its
+// faults as a plan. For a command, it builds c; if that is nil, the command stays the same.
+func SubjectOf(ctx context.Context, p *trial.Pool, t history.Test, wanted []finding.Want, c *suite.Command) (_ fix.Subject, err error) {
 	if t.Exec == nil {
 		return nearby.New(p, t, wanted)
 	}

@@ -2,7 +2,6 @@ package stores
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -142,17 +141,13 @@ func (s Series) recheckFinding(e ledger.EarlierFinding, r ledger.Reproducer, own
 func (s Series) recheckCase(path string, c regression.Case, own trial.Build) soak.Recheck {
 	guards := lists.Map(c.Fixed, func(w finding.Want) finding.Symptom { return w.Symptom })
 	return soak.Recheck{Recheck: ledger.Recheck{Name: path, IsCase: true, Guards: guards}, Do: func(ctx context.Context, p *trial.Pool) (change.Result, *Run, error) {
-		shown, err := regression.Check(ctx, p, c, own.Program)
-		failure, failed := errors.AsType[*regression.Failure](err)
-		if !failed {
-			return change.Result{Verdict: checker.Valid, Reason: shown}, nil, err
+		checked, err := regression.Check(ctx, p, c, own.Program)
+		result := change.Result{Verdict: checked.Outcome.Verdict(), Reason: checked.Reason}
+		if err != nil || result.Verdict != checker.Invalid || checked.Dir == "" {
+			return result, nil, err
 		}
-		result := change.Result{Verdict: failure.Verdict, Reason: failure.Reason}
-		if failure.Verdict != checker.Invalid || failure.Dir == "" {
-			return result, nil, nil
-		}
-		run, err := s.runOf(history.LoadRecords(failure.Dir).Test, own)
-		discard(failure.Dir) // the soak gets its own copy
+		run, err := s.runOf(history.LoadRecords(checked.Dir).Test, own)
+		discard(checked.Dir) // the soak gets its own copy
 		return result, run, err
 	}}
 }

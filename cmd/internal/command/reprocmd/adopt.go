@@ -9,12 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/checker"
 	"rift/cmd/internal/command"
 	"rift/harness/history"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
+	"rift/internal/prose"
 	"rift/internal/search/regression"
 	"rift/internal/search/trial"
 )
@@ -31,9 +31,8 @@ first, to keep the case short.
 
 Adopt the run after you have fixed the bug. The build must then pass the same test
 as with 'rift replay --bin'. Rift tries the old build to see what the bug needs,
-and how many tries it takes to notice it, so the case survives rebuilds. It reuses
-what 'rift replay' has measured. Rift sees the fix by the changed program; for an
-image or a changed setting, pass --mended.
+and how many tries it takes to notice it, so the case survives rebuilds. Rift sees
+the fix by the changed program; for an image or a changed setting, pass --mended.
 
 Before a fix, the case expects the violation. A case with a planted bug must show
 it with the bug, and none without it.
@@ -120,41 +119,27 @@ func (a app) regress(ctx context.Context, pool *trial.Pool, paths []string, prog
 	var tested string
 	for _, path := range cases {
 		c, err := regression.Read(path)
-		shown := ""
-		if err == nil {
-			if now := c.Program(program); now != tested && now != "" {
-				tested = now
-				fmt.Fprintln(a.Out, "program", terminal.Escape(now))
-			}
-			if shown, err = regression.Check(ctx, pool, c, program); err != nil {
-				err = fmt.Errorf("%s: %w", path, err)
-			}
-		}
-		switch failure := new(regression.Failure); {
-		case errors.As(err, &failure):
-			a.printFailure(err, failure)
-			a.Conclude(failure.Verdict)
-		case err != nil:
+		if err != nil {
 			failed = errors.Join(failed, err)
-		default:
-			fmt.Fprintln(a.Out, "✓", terminal.Escape(path+": "+shown))
+			continue
+		}
+		if now := c.Program(program); now != tested && now != "" {
+			tested = now
+			fmt.Fprintln(a.Out, "program", terminal.Escape(now))
+		}
+		if result, err := regression.Check(ctx, pool, c, program); err != nil {
+			failed = errors.Join(failed, fmt.Errorf("%s: %w", path, err))
+		} else {
+			a.Conclude(result.Outcome.Verdict())
+			fmt.Fprintln(a.Out, prose.Mark(result.Outcome.Verdict()), terminal.Escape(path+": "+result.Reason))
+			if result.Dir != "" {
+				fmt.Fprintln(a.Out, "  directory", result.Dir)
+				_ = terminal.PrintCommand(a.Out, "  ", shell.Rift("report", result.Dir, "--format", "summary"))
+			}
 		}
 		if ctx.Err() != nil {
 			break
 		}
 	}
 	return failed
-}
-
-// printFailure prints the error of a case that has not passed, which wraps failure.
-func (a app) printFailure(err error, failure *regression.Failure) {
-	mark := "?"
-	if failure.Verdict == checker.Invalid {
-		mark = "✗"
-	}
-	fmt.Fprintln(a.Out, mark, terminal.Escape(err.Error()))
-	if failure.Dir != "" {
-		fmt.Fprintln(a.Out, "  directory", failure.Dir)
-		_ = terminal.PrintCommand(a.Out, "  ", shell.Rift("report", failure.Dir, "--format", "summary"))
-	}
 }

@@ -154,7 +154,11 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 		change.Tries = o.times
 	}
 	change.Wanted = finding.ToFix(run, judge.Run(ctx, run, spec.Workload))
-	if change.Subject, err = regression.SubjectOf(ctx, pool, run, change.Wanted, o.command); err != nil {
+	pattern, err := replay.Pattern(run)
+	if err != nil {
+		return err
+	}
+	if change.Subject, err = regression.SubjectOf(ctx, pool, pattern, change.Wanted, o.command); err != nil {
 		return err
 	}
 	return a.conclude(fix.Confirm(ctx, pool, *change))

@@ -86,11 +86,8 @@ func TestEveryUseAnswersAlikeOnTheSameBuilds(t *testing.T) {
 	}
 	regress := func(c regression.Case) func(*trial.Pool, trial.Build) (string, error) {
 		return func(pool *trial.Pool, b trial.Build) (string, error) {
-			_, err := regression.Check(ctx, pool, c, b.Program)
-			if failed, ok := errors.AsType[*regression.Failure](err); ok {
-				return failed.Verdict.String(), nil
-			}
-			return checker.Valid.String(), err
+			result, err := regression.Check(ctx, pool, c, b.Program)
+			return result.Outcome.Verdict().String(), err
 		}
 	}
 	check := func(need change.Standard) func(*trial.Pool, trial.Build) (string, error) {
@@ -107,7 +104,7 @@ func TestEveryUseAnswersAlikeOnTheSameBuilds(t *testing.T) {
 		answer func(*trial.Pool, trial.Build) (string, error)
 	}{
 		{"fix", func(pool *trial.Pool, b trial.Build) (string, error) {
-			s, err := regression.SubjectOf(ctx, pool, run, wanted, nil)
+			s, err := regression.SubjectOf(ctx, pool, run.Test, wanted, nil)
 			p.check(err)
 			v, err := fix.Confirm(ctx, pool, fix.Comparison{Subject: s, Run: run, Wanted: wanted, New: b, Old: &trial.Build{Program: old}})
 			return v.String(), err
