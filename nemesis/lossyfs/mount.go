@@ -29,7 +29,7 @@ const (
 func (v *volume) mount(p *points) error {
 	fd, err := unix.Open("/dev/fuse", unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return fmt.Errorf("open /dev/fuse: %w", err)
+		return fmt.Errorf("open /dev/fuse: %w (`rift doctor` says how to get it)", err)
 	}
 	data := fmt.Sprintf("fd=%d,rootmode=%o,user_id=%d,group_id=%d,max_read=%d,allow_other,default_permissions",
 		fd, unix.S_IFDIR, os.Geteuid(), os.Getegid(), maxWrite)

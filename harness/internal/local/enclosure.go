@@ -5,12 +5,12 @@ package local
 import (
 	"errors"
 	"fmt"
-	"os"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"rift/harness/internal/bridge"
+	"rift/internal/base/host/userns"
 	"rift/nemesis/netspace"
 )
 
@@ -34,8 +34,7 @@ func (e Enclosure) Attributes() *syscall.SysProcAttr {
 	}
 	if e.User {
 		a.Cloneflags |= unix.CLONE_NEWUSER
-		a.UidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Geteuid(), Size: 1}}
-		a.GidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getegid(), Size: 1}}
+		a.UidMappings, a.GidMappings = userns.Users(), userns.Groups()
 	}
 	return a
 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"syscall"
 	"time"
 
@@ -121,30 +120,11 @@ func (r report) err(ctx context.Context, exited error) error {
 func namespaces() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{
 		Cloneflags:  unix.CLONE_NEWUSER | unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWNET | unix.CLONE_NEWIPC | unix.CLONE_NEWUTS,
-		UidMappings: mapIDs(os.Geteuid(), unix.CAP_SETUID, "/proc/self/uid_map"),
-		GidMappings: mapIDs(os.Getegid(), unix.CAP_SETGID, "/proc/self/gid_map"),
+		UidMappings: userns.Users(),
+		GidMappings: userns.Groups(),
 		Setsid:      true, // so that it has no terminal, and Ctrl-C reaches it only once
 		Pdeathsig:   unix.SIGKILL,
 	}
-}
-
-// mapIDs returns the user or group IDs of the supervisor's namespace. Its capabilities apply only
-// to the files of those, so root maps all that it has, as listed in a file. It could not enter
-// another user's home directory otherwise.
-func mapIDs(own, capability int, file string) (all []syscall.SysProcIDMap) {
-	var sets [2]unix.CapUserData
-	_ = unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0]) // or it has none
-	ranges, err := os.ReadFile(file)
-	if own != 0 || sets[0].Effective&(1<<capability) == 0 || err != nil {
-		return []syscall.SysProcIDMap{{HostID: own, Size: 1}}
-	}
-	for line := range strings.Lines(string(ranges)) {
-		var first, outside, size int
-		if _, err := fmt.Sscan(line, &first, &outside, &size); err == nil {
-			all = append(all, syscall.SysProcIDMap{ContainerID: first, HostID: first, Size: size})
-		}
-	}
-	return all
 }
 
 // unavailable returns ErrUnavailable with its cause. It adds advice only if the cause's error

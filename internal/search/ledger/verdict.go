@@ -110,7 +110,7 @@ func HasFailed(s *Soak, test string) bool {
 func (s *Soak) whyUntried() string {
 	untried, ineffective := s.Untried(), Ineffective(s)
 	if slices.Contains(untried, LossyDisk) {
-		return "That proves little, since power failures need access to /dev/fuse. To pass without them, add --disk host."
+		return "That proves little, since power failures need access to /dev/fuse. Try --cluster sim, or add --disk host to pass without them."
 	}
 	if slices.Equal(untried, []string{Failover}) {
 		if why := s.Replication.WhyNoFailover(); why != "" {

@@ -108,7 +108,7 @@ func (a app) run(c *cobra.Command, o *simFlags, cluster string) error {
 func (a app) simulateInstead(ctx context.Context, o *simFlags, noNodes error) error {
 	options, missing, err := o.test.Simulable()
 	if err != nil {
-		return fmt.Errorf("%w; falling back to the simulation failed too: %w", noNodes, err)
+		return fmt.Errorf("%w; the test cannot fall back to the simulation: %w", noNodes, err)
 	}
 	spec, err := runspec.New(options)
 	if err != nil {

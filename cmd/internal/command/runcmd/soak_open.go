@@ -42,6 +42,11 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 		if record != nil {
 			return a.resumeSoak(c, *o, dir, record)
 		}
+		if len(c.Flags().Args()) == 0 && !c.Flags().Changed("system") {
+			if err := a.beginInstead(filepath.Join(o.store, o.test.Name)); err != nil {
+				return nil, err
+			}
+		}
 	}
 	limit, err := o.takeSubject(c)
 	if err != nil {
@@ -119,6 +124,19 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 		fmt.Fprintf(a.Out, "time %s (--time changes it, and Ctrl-C stops early)\n", limit)
 	}
 	return s, nil
+}
+
+// beginInstead announces a soak of the reference node in a directory that has none to resume. It
+// returns an error if the soak of a system file was stopped there before it could save its flags.
+func (a app) beginInstead(dir string) error {
+	runs, _ := os.ReadDir(dir) // it need not exist
+	for _, run := range runs {
+		if history.LoadRecords(filepath.Join(dir, run.Name())).Test.SystemFile != "" {
+			return usage.Errorf("cannot resume %s: it was stopped before it began; repeat the command that started it", dir)
+		}
+	}
+	fmt.Fprintf(a.Err, "rift: note: %s has no soak to resume, so this begins one of the reference node\n", dir)
+	return nil
 }
 
 // takeSubject sets the system or the command of a new soak, and returns its default time.

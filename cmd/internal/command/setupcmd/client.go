@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/cmd/internal/command"
+	"rift/cmd/internal/program/reexec"
 	"rift/cmd/internal/setup/clientcheck"
 	"rift/harness"
 	"rift/harness/custom"
@@ -123,7 +124,9 @@ func (a app) clientOfNodes(c *cobra.Command, o clientFlags) error {
 		return a.checkInSimulation(c.Context(), o)
 	}
 	o.cluster = runner.ClusterFor(o.cluster, s)
-	if done, err := a.ReachNodes(c.Context(), o.cluster); done || err != nil {
+	if done, err := a.ReachNodes(c.Context(), o.cluster); o.check && errors.Is(err, reexec.ErrNowhere) {
+		return cmp.Or(a.ReachSimulation(c.Context(), history.Native), err)
+	} else if done || err != nil {
 		return err
 	}
 	return a.clientOfCluster(c.Context(), o)

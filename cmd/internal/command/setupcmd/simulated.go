@@ -41,6 +41,9 @@ func (a app) checkInSimulation(ctx context.Context, o clientFlags) (err error) {
 	if err := o.test.FillForSimulation(); err != nil {
 		return err
 	}
+	if err := a.ReachSimulation(ctx, o.test.Engine); err != nil {
+		return err
+	}
 	spec, err := runspec.New(o.test)
 	if err != nil {
 		return err

@@ -71,6 +71,10 @@ func currentJob(args []string) (job, error) {
 // Run runs this program with some arguments on the machine, and returns its exit code. If the
 // context ends, the program gets an interrupt.
 func (m Machine) Run(ctx context.Context, args []string, out, errOut io.Writer) (exit int, err error) {
+	const leastMemory = 1 << 30
+	if limit := memory.Limit(); limit < leastMemory {
+		return 0, fmt.Errorf("the emulated machine needs %d MiB of memory, but this one is limited to %d", leastMemory>>20, limit>>20)
+	}
 	j, err := currentJob(args)
 	if err != nil {
 		return 0, err
@@ -104,7 +108,9 @@ func (m Machine) Run(ctx context.Context, args []string, out, errOut io.Writer) 
 	defer context.AfterFunc(ctx, func() { _, _ = port.Write([]byte{0}) })() // QEMU may have exited
 	exit, finished := relay(port, out, errOut)
 	_ = cmd.Process.Kill() // likewise
-	if _ = cmd.Wait(); !finished {
+	if _ = cmd.Wait(); !finished && ctx.Err() != nil { // the command could not yet handle the interrupt
+		return 0, ctx.Err()
+	} else if !finished {
 		return 0, fmt.Errorf("the emulated machine stopped before its command finished (%v); its console says:\n%s", cmd.ProcessState, summary(console.String()))
 	}
 	return exit, nil

@@ -64,7 +64,7 @@ func (c Command) inUserNamespace(ctx context.Context, cluster string) (exit int,
 	case err != nil:
 		return 0, false, fmt.Errorf("--cluster %s: %w; %s", cluster, err, allowNamespaces())
 	}
-	fmt.Fprintln(c.Out, "not root, so running the nodes in a user namespace")
+	fmt.Fprintln(c.Out, "running the nodes in a user namespace, which needs no privilege")
 	cmd, err := enclosedInScope(ctx, enclosure, c.on("local").Args)
 	if err == nil {
 		exit, err = rerun(ctx, cmd, c.Output)

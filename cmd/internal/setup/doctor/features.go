@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 
+	"rift/cmd/internal/program/emulator"
 	"rift/cmd/internal/program/reexec"
 	"rift/harness"
 	"rift/harness/machine"
@@ -83,7 +84,10 @@ func tryUserNamespaces(ctx context.Context) Finding {
 // trySimulation checks what `rift sim` needs for a system file.
 func trySimulation(ctx context.Context, namespaces Finding) Finding {
 	f := Finding{Name: "simulation", Saw: "ran a program in virtual time", Available: true, Spare: true}
-	if err := native.Able(ctx); err != nil {
+	_, noEmulator := emulator.Find()
+	if err := native.Able(ctx); errors.Is(err, native.ErrUnavailable) && noEmulator == nil {
+		f.Saw = "found QEMU and a kernel, so it runs on an emulated machine, which is slow"
+	} else if err != nil {
 		f.fail(err, remedy.Remedy{}) // the error says what would help
 	}
 	if !f.Available && !namespaces.Available && runtime.GOARCH == "amd64" {

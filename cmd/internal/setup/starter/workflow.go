@@ -141,6 +141,7 @@ jobs:
       - name: Summary
         if: always()
         run: |
+          [ -e "%[4]s/$SOAK/soak.md" ] || exit 0 # an earlier step has failed
           cat "%[4]s/$SOAK/soak.md" >> "$GITHUB_STEP_SUMMARY"
           cp "%[4]s/$SOAK"/*.json %[4]s/last/
       - uses: actions/cache/save@v5

@@ -75,7 +75,8 @@ func (c Command) spawn(id int, streams uintptr) error {
 // A childCall is the number of a system call, and its arguments.
 type childCall [4]uintptr
 
-const sysClone3, sysExit = unix.SYS_CLONE3, unix.SYS_EXIT // for spawn
+//lint:ignore U1000 the assembly of spawn uses them
+const sysClone3, sysExit = unix.SYS_CLONE3, unix.SYS_EXIT
 
 // spawn calls clone3. The child makes some calls, of which the last must be execve. If one fails,
 // the child stores its result in failure, and exits.

@@ -99,11 +99,8 @@ func (o Options) Simulable() (simulated Options, missing []string, err error) {
 	if err != nil {
 		return o, nil, err
 	}
-	if _, able := s.(harness.Simulated); !able {
-		return o, nil, fmt.Errorf("%s cannot be simulated", o.System)
-	}
-	if o.Program != "" {
-		return o, nil, errors.New("a program given with --bin cannot be simulated")
+	if _, able := s.(harness.Simulated); !able || o.Program != "" {
+		return o, nil, errors.New("only `rift sim` can simulate this program")
 	}
 	o.Nemesis = slices.DeleteFunc(slices.Clone(o.Nemesis), func(choice string) bool {
 		kind, targets, _ := strings.Cut(choice, ":")

@@ -21,8 +21,8 @@ func TestWhatOfATestCanBeSimulated(t *testing.T) {
 		{"some of a plan", func(o *Options) { o.Plan = "at 1s kill one for 1s\nat 2s cpu one share=0.1 for 1s\n" }, "", "cpu", ""},
 		{"none of its faults", func(o *Options) { o.Nemesis = []string{"cpu"} }, "", "", "none of the requested faults: cpu"},
 		{"none of its plan", func(o *Options) { o.Plan = "# hot\nat 2s cpu one share=0.1 for 1s\n" }, "", "", "none of the requested faults: cpu"},
-		{"another system", func(o *Options) { o.System = "etcd" }, "", "", "etcd cannot be simulated"},
-		{"a program of one's own", func(o *Options) { o.Program = "/bin/sh" }, "", "", "--bin"},
+		{"another system", func(o *Options) { o.System = "etcd" }, "", "", "only `rift sim`"},
+		{"a program of one's own", func(o *Options) { o.Program = "/bin/sh" }, "", "", "only `rift sim`"},
 	} {
 		asked := usual
 		c.change(&asked)
