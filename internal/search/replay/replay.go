@@ -205,11 +205,12 @@ func describe(r history.Replay) string {
 func (r Replay) write(ctx context.Context, run *history.Run, all history.Replays) (checker.Verdict, error) {
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
 	all.RateLow, all.RateHigh = shrink.Wilson(all.Hits, len(all.Replays))
-	if err := history.WriteJSON(filepath.Join(run.Dir, history.ReplaysFile), all); err != nil {
-		return checker.Unknown, err
+	err := history.WriteJSON(filepath.Join(run.Dir, history.ReplaysFile), all)
+	if err == nil {
+		_, err = judge.Folder(ctx, run.Dir, false)
 	}
-	if _, err := judge.Folder(ctx, run.Dir, false); err != nil {
-		return checker.Unknown, err
+	if err != nil { // the run may be another user's, or on a read-only mount
+		fmt.Fprintf(r.Pool.Err, "rift: warning: cannot add the result to the run's report: %v\n", err)
 	}
 	fmt.Fprintln(r.Pool.Out, all.Summary())
 	fmt.Fprintln(r.Pool.Out, "report", filepath.Join(run.Dir, history.ReportFile))

@@ -14,6 +14,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/harness/sim/native"
+	"rift/internal/base/cli/shell"
 )
 
 // The scripts that restrict rift as containers do: they cover a part of /proc, or forbid user
@@ -51,6 +52,9 @@ func TestAFailureReplaysInRestrictedPlaces(t *testing.T) {
 		if replay(t, coveredProc) {
 			t.Error("it was emulated")
 		}
+	})
+	t.Run("a read-only run", func(t *testing.T) {
+		replay(t, "mount --bind -o ro "+shell.Quote(dir)+" "+shell.Quote(dir)+` && exec "$@"`)
 	})
 	t.Run("no namespaces", func(t *testing.T) {
 		need.Full(t)

@@ -109,7 +109,7 @@ func (m Machine) Run(ctx context.Context, args []string, out, errOut io.Writer) 
 	exit, finished := relay(port, out, errOut)
 	_ = cmd.Process.Kill() // likewise
 	if _ = cmd.Wait(); !finished && ctx.Err() != nil { // the command could not yet handle the interrupt
-		return 0, ctx.Err()
+		return 0, errors.New("interrupted while the emulated machine was starting")
 	} else if !finished {
 		return 0, fmt.Errorf("the emulated machine stopped before its command finished (%v); its console says:\n%s", cmd.ProcessState, summary(console.String()))
 	}
