@@ -132,6 +132,7 @@ runs:
         RESULTS_DIR: ${{ steps.results.outputs.dir }}
         SOAK: ${{ inputs.name }}-${{ github.run_id }}-${{ github.run_attempt }}
       run: |
+        [ -e "$RESULTS_DIR/$SOAK/soak.md" ] || exit 0 # an earlier step has failed
         cat "$RESULTS_DIR/$SOAK/soak.md" >> "$GITHUB_STEP_SUMMARY"
         cp "$RESULTS_DIR/$SOAK"/*.json "$RESULTS_DIR/last/"
     - if: always() && github.event_name == 'schedule'
