@@ -59,8 +59,8 @@ func Read() Info {
 // Version returns the release, followed by the commit if that is known.
 func Version() string { return Read().version() }
 
-// Matches reports whether a recorded [Version] is that of this build, or of another with its commit.
-// A clone and a package have different releases.
+// Matches reports whether a recorded [Version] is that of this build, or of another with its
+// commit. A clone and a package have different releases.
 func Matches(version string) bool {
 	i := Read()
 	return version == i.version() || len(i.Commit) >= shortCommit && strings.HasSuffix(version, strings.TrimPrefix(i.version(), i.Release))

@@ -111,15 +111,13 @@ func (b Builds) Compare(ctx context.Context, p *trial.Pool, run *history.Run, f 
 func (c *comparison) compare(ctx context.Context, run *history.Run) (result finding.Baseline, err error) {
 	f := c.failure
 	same, fails, err := c.onBase(ctx, c.pool, c.original, c.wanted)
-	switch {
-	case fails:
-		return finding.Baseline{Origin: finding.AlreadyPresent}, nil
-	case err != nil && run.Test.NamesHolds(): // the base may lack the function
+	if err == nil && !fails && usesOtherFiles(run, same.Run) {
+		fails, err = c.withItsFiles(ctx, run, same.Run)
+	} else if err != nil && run.Test.NamesHolds() { // the base may lack the function
 		c.anywhere, err = true, nil
-	case err == nil && usesOtherFiles(run, same.Run):
-		if err = c.Study(ctx, run, &c.Own); err == nil && len(c.Added) == 0 {
-			_, err = c.Around(ctx, c.Base, same.Run)
-		}
+	}
+	if fails {
+		return finding.Baseline{Origin: finding.AlreadyPresent}, nil
 	}
 	if err == nil {
 		c.suspects = suspectsOf(run, same.Run, c.Races)
@@ -135,6 +133,20 @@ func (c *comparison) compare(ctx context.Context, run *history.Run) (result find
 		result.Origin, result.Obstacle = finding.OriginUnknown, "The base build has a race with the same symptom, but in another function."
 	}
 	return result, err
+}
+
+// withItsFiles aims the faults of a run at the files that the base has instead, given the base's
+// run of the same test. It reports whether the base then fails with the same seed.
+func (c *comparison) withItsFiles(ctx context.Context, run, ofBase *history.Run) (fails bool, err error) {
+	if err = c.Study(ctx, run, &c.Own); err != nil || len(c.Added) > 0 {
+		return false, err
+	}
+	if _, err = c.Around(ctx, c.Base, ofBase); err != nil || run.Test.Plan == "" {
+		return false, err
+	}
+	renamed := c.original
+	renamed.Plan = c.NewPlan(0)
+	return c.BaseHas(ctx, c.pool, renamed, c.wanted), nil
 }
 
 // onBase runs a test on the base build, and reports whether that has a failure. The run ends at its

@@ -77,8 +77,8 @@ func (c *comparison) short(t history.Test) history.Test {
 	return t
 }
 
-// suspectsOf returns the functions to probe for a run's race, with the likeliest ones several times.
-// The base's run, which may be nil, must have had holds in them too.
+// suspectsOf returns the functions to probe for a run's race, with the likeliest ones several
+// times. The base's run, which may be nil, must have had holds in them too.
 //
 // Any one hold may have caused the failure. But a race in code that many threads run is seldom
 // rare, and holds there stall the store. So functions are ranked by their holds per thread, after

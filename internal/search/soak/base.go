@@ -38,7 +38,7 @@ func (s *Soak) nextComparison() (job, bool) {
 	p := slices.MaxFunc(open, func(a, b ledger.Place) int {
 		return cmp.Or(cmp.Compare(s.urgency(a), s.urgency(b)), cmp.Compare(s.run(b.Run).Cost, s.run(a.Run).Cost))
 	})
-	// In a cluster, any smaller run has other timing, so it cannot show a failure that never recurs.
+	// In a cluster, a smaller run has other timing, so it cannot show a failure that never recurs.
 	f := s.failureAt(p)
 	mayShrink := f.Baseline.Origin != "" && (f.Nodes <= 1 || f.Baseline.Own.Failed > 0 || f.Baseline.Own.Tries == 0)
 	if run := s.run(p.Run); mayShrink && len(run.Failures) > 0 && !slices.Contains(run.Tried, p.Index) && !run.Failures[p.Index].Minimal {

@@ -25,7 +25,7 @@ type kernel struct {
 // drivers lists what the kernel must have, built in or as modules.
 var drivers = []string{"virtio_pci", "virtio_console", "9pnet_virtio", "9p", "overlay"}
 
-// findKernel returns a kernel that can be read, and that has all drivers. Kernels for clouds do not.
+// findKernel returns a readable kernel that has all drivers. Kernels for clouds do not.
 func findKernel(root fs.FS) (kernel, bool) {
 	// Not every system has moved /lib to /usr/lib.
 	dirs, _ := fs.Glob(root, "lib/modules/*") // the pattern is valid
@@ -41,7 +41,7 @@ func findKernel(root fs.FS) (kernel, bool) {
 	return kernel{}, false
 }
 
-// modulesIn returns the files to load from a directory of modules, and whether no driver is missing.
+// modulesIn returns the files to load from a directory of modules, and whether it has each driver.
 func modulesIn(root fs.FS, dir string) (files []string, ok bool) {
 	needs, _ := fs.ReadFile(root, dir+"/modules.dep") // without these, drivers are missing
 	builtIn, _ := fs.ReadFile(root, dir+"/modules.builtin")

@@ -108,7 +108,7 @@ func (m Machine) Run(ctx context.Context, args []string, out, errOut io.Writer) 
 	defer context.AfterFunc(ctx, func() { _, _ = port.Write([]byte{0}) })() // QEMU may have exited
 	exit, finished := relay(port, out, errOut)
 	_ = cmd.Process.Kill() // likewise
-	if _ = cmd.Wait(); !finished && ctx.Err() != nil { // the command could not yet handle the interrupt
+	if _ = cmd.Wait(); !finished && ctx.Err() != nil {
 		return 0, errors.New("interrupted while the emulated machine was starting")
 	} else if !finished {
 		return 0, fmt.Errorf("the emulated machine stopped before its command finished (%v); its console says:\n%s", cmd.ProcessState, summary(console.String()))

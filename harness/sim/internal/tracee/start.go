@@ -56,8 +56,12 @@ func (c Command) spawn(id int, streams uintptr) error {
 		return uintptr(p)
 	}
 	calls := []childCall{
-		{unix.SYS_CHROOT, address(unsafe.Pointer(texts[0]))}, {unix.SYS_CHDIR, address(unsafe.Pointer(texts[1]))},
-		{unix.SYS_DUP2, streams, 0}, {unix.SYS_DUP2, streams, 1}, {unix.SYS_DUP2, streams, 2}, {unix.SYS_PTRACE, unix.PTRACE_TRACEME},
+		{unix.SYS_CHROOT, address(unsafe.Pointer(texts[0]))},
+		{unix.SYS_CHDIR, address(unsafe.Pointer(texts[1]))},
+		{unix.SYS_DUP2, streams, 0},
+		{unix.SYS_DUP2, streams, 1},
+		{unix.SYS_DUP2, streams, 2},
+		{unix.SYS_PTRACE, unix.PTRACE_TRACEME},
 		{unix.SYS_EXECVE, address(unsafe.Pointer(texts[2])), address(unsafe.Pointer(&args[0])), address(unsafe.Pointer(&env[0]))},
 	}
 	clone := &cloneArgs{flags: unix.CLONE_VM | unix.CLONE_VFORK, exitSignal: uint64(unix.SIGCHLD), id: int32(id)}

@@ -44,8 +44,8 @@ func (f Failure) Want() Want {
 	return w
 }
 
-// Divergence describes the failure's diverged replicas, if they may have caused what its clients saw.
-// It is empty for lost writes, which never pass for anything milder.
+// Divergence describes the failure's diverged replicas, if they may have caused what its clients
+// saw. It is empty for lost writes, which never pass for anything milder.
 func (f Failure) Divergence() (all []Want) {
 	for _, v := range f.Also {
 		if s := (Symptom{Violation: v}); s.is(verdict.Replicas) && f.family() == wrongData && !breaks(f.Violates, guarantee.Durability) {

@@ -128,7 +128,9 @@ func TestALossMayBeTheFailureOfAReadThatMissedAWriteInACrash(t *testing.T) {
 func TestDivergedReplicasMayCauseAStaleReadButNoLoss(t *testing.T) {
 	lost, stale := violating("set", "lost", history.WritesSurvive), violating("set", "stale", history.ReadsCurrent)
 	diverged, run := violating("convergence", divergence, history.ReplicasAgree), addAndList(t.TempDir(), history.OK)
-	causes := func(results ...checker.Result) []Want { return Of(run, checker.NewReport(results, nil))[0].Divergence() }
+	causes := func(results ...checker.Result) []Want {
+		return Of(run, checker.NewReport(results, nil))[0].Divergence()
+	}
 	if got, _ := Judge(run, checker.NewReport([]checker.Result{diverged}, nil), causes(stale, diverged)...); got != tally.Failed {
 		t.Errorf("diverged replicas give %d for %+v", got, causes(stale, diverged))
 	}

@@ -38,23 +38,29 @@ type variation struct {
 	move *move  // nil unless it moves a fault to a crash point
 }
 
-// Timing implements [fix.Subject]. A fault that waits for a step which the
-// new build lacks waits for each of its counterparts in turn.
+// Timing implements [fix.Subject].
 func (t *Subject) Timing(n int, isNew bool) (history.Test, error) {
-	faults, changed := slices.Clone(t.faults), t.plain()
-	for i, f := range faults {
-		at := t.bug.hit(f).At
-		if !isNew || !f.Trigger.AtCall() || f.Trigger.Match == "" || t.change.new.has(at) {
-			continue
-		}
-		if others := t.change.closest(at); len(others) > 0 {
-			trigger, s := *f.Trigger, others[(n-1)/2%len(others)]
-			trigger.Call, trigger.Match = s.Call, nemesis.Literal(s.Path)
-			faults[i].Trigger = &trigger
-			changed.Plan = nemesis.Text(faults)
-		}
+	changed := t.plain()
+	if isNew {
+		changed.Plan = t.NewPlan((n - 1) / 2)
 	}
 	return replay.Neighbour(changed, n)
+}
+
+// NewPlan returns the test's plan for the new build. A fault that waits for a step which that build
+// lacks waits for one of its counterparts, which take turns.
+func (t *Subject) NewPlan(turn int) string {
+	faults, plan := slices.Clone(t.faults), t.pattern.Plan
+	for i, f := range faults {
+		at := t.bug.hit(f).At
+		if others := t.change.closest(at); len(others) > 0 && f.Trigger.AtCall() && f.Trigger.Match != "" && !t.change.new.has(at) {
+			trigger, s := *f.Trigger, others[turn%len(others)]
+			trigger.Call, trigger.Match = s.Call, nemesis.Literal(s.Path)
+			faults[i].Trigger = &trigger
+			plan = nemesis.Text(faults)
+		}
+	}
+	return plan
 }
 
 // longer returns variations whose faults last longer. Shrinking leaves each fault as short as it
