@@ -269,18 +269,22 @@ type simulated interface {
 }
 
 // awaitPeerPort waits until a node accepts connections on its peer port. It connects from inside
-// the node's network namespace, where partitions have no effect.
+// the node's network namespace, where partitions have no effect. That port may be for UDP, so after
+// a while it is enough that the node serves.
 func awaitPeerPort(ctx context.Context, c fault.Cluster, node string) error {
-	const between = 10 * time.Millisecond
+	const between, triesPerSecond = 10 * time.Millisecond, 100
 	ctx, cancel := sched.WithTimeout(ctx, reach.UpTime)
 	defer cancel()
-	for {
+	for try := 1; ; try++ {
 		h, up := c.Host(node)
 		if !up {
 			return fmt.Errorf("restart %s: it exited soon after starting; see its log", node)
 		}
 		// A worker may have no port.
 		if s, ok := c.(simulated); h.Port == 0 || ok && s.Listens(node) || !ok && reach.Listens(ctx, h) {
+			return nil
+		}
+		if s, ok := c.(Serving); ok && try%triesPerSecond == 0 && s.Serves(ctx, node) {
 			return nil
 		}
 		if !sched.Sleep(ctx, between) {

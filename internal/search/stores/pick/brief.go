@@ -56,7 +56,7 @@ func (s Series) Mild(workload string, attempt int, seed int64) (o runspec.Option
 func (s Series) alone(st *style, workload string, seed int64) (o runspec.Options, name string, err error) {
 	s.Workloads = []string{workload}
 	o, name, err = s.runFrom([]*style{st}, 0, seed)
-	if o.Set[workloads.LargestOption] == workloads.SmallValues { // large ones take other paths
+	if o.Set[workloads.LargestOption] == workloads.SmallValues && s.Options.Set[workloads.LargestOption] == "" { // large ones take other paths
 		o.Set[workloads.LargestOption] = "64kB"
 	}
 	return o.WithoutCostly(s.Options.Set), name, err

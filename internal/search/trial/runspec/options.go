@@ -109,6 +109,13 @@ func (o *Options) FillForSystem() error {
 	if able := WorkloadsOf(s); !o.Fixed.Workload && c.File().HasOwnWorkload() {
 		o.Workload = able[slices.IndexFunc(able, IsOwn)]
 	}
+	for _, own := range c.File().Options {
+		if own.Name == workloads.LargestOption && own.Vary == nil && o.Set[own.Name] == "" {
+			set := map[string]string{own.Name: own.Default}
+			maps.Copy(set, o.Set)
+			o.Set = set
+		}
+	}
 	if timeout := c.File().OpTimeout; timeout > 0 && !o.Fixed.OpTimeout {
 		o.OpTimeout, o.DefaultOpTimeout = timeout, false
 	}
