@@ -60,7 +60,8 @@ func TestTheDoctorTriesEveryFault(t *testing.T) {
 func TestTheDoctorNamesEachCauseOnce(t *testing.T) {
 	t.Parallel()
 	need.KernelAllows(t, "unshare", "--user", "--map-root-user", "setpriv", "--bounding-set=-all", "true")
-	cmd := exec.CommandContext(t.Context(), "unshare", "--user", "--map-root-user", "sh", "-c", nowhere, "sh", built.Program(t, "rift"), "doctor")
+	const withoutQEMU = "PATH=/nowhere"
+	cmd := exec.CommandContext(t.Context(), "unshare", "--user", "--map-root-user", "sh", "-c", nowhere, "sh", "env", withoutQEMU, built.Program(t, "rift"), "doctor")
 	cmd.Env = append(os.Environ(), "DOCKER_HOST=unix://"+filepath.Join(t.TempDir(), "none.sock"))
 	printed, err := cmd.CombinedOutput()
 	out := string(printed)
