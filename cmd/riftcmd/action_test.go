@@ -43,7 +43,7 @@ func TestTheActionLeavesTheJobsUserAndToolchainAlone(t *testing.T) {
 		// GITHUB_ENV and GITHUB_PATH are not set, so a script that writes to them fails.
 		sh := exec.CommandContext(t.Context(), need.Program(t, "bash"), "-eo", "pipefail", "-c", step.Run)
 		sh.Dir, sh.Stdout, sh.Stderr, sh.Env = dir, &out, &out, []string{
-			"PATH=" + dir + ":/usr/bin:/bin", "RUNNER_TEMP=temp", "GITHUB_ACTION_PATH=" + source, "GITHUB_OUTPUT=output", "GITHUB_STEP_SUMMARY=summary",
+			"PATH=" + dir + ":/usr/bin:/bin", "RUNNER_TEMP=temp", "GITHUB_ACTION_PATH=" + source, "GITHUB_OUTPUT=" + dir + "/output", "GITHUB_STEP_SUMMARY=summary",
 			"GOROOT=/the/jobs", "RESULTS_DIR=rift-store", "SOAK=s", "COMMAND=go test",
 		}
 		if err := sh.Run(); err != nil {
