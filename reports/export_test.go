@@ -112,10 +112,10 @@ func TestOpenMetricsCanBeParsed(t *testing.T) {
 	}
 }
 
-// TestTheDocumentedQueryRuns runs the jq query of docs/reference/export.md on the golden table.
+// TestTheDocumentedQueryRuns runs the jq query of docs/reference/results.md on the golden table.
 func TestTheDocumentedQueryRuns(t *testing.T) {
 	need.Program(t, "jq")
-	doc, err := os.ReadFile("../docs/reference/export.md")
+	doc, err := os.ReadFile("../docs/reference/results.md")
 	if err != nil {
 		t.Fatal(err)
 	}

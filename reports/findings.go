@@ -23,7 +23,7 @@ type Failure = finding.Failure
 type Symptom = finding.Symptom
 
 // A Finding is a group of failures that probably have one cause, with an ID, a Title and an
-// Example. docs/reference/findings.md describes how failures are grouped.
+// Example. docs/reference/soaks.md describes how failures are grouped.
 type Finding = finding.Finding
 
 // A Shrinking describes how one Symptom of the run From was shrunk To another run, which has the

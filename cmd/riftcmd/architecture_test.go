@@ -25,6 +25,8 @@ type layer struct {
 // layers are the rules in docs/internals/architecture.md, from the bottom up.
 var layers = []layer{
 	{"helpers", []string{"internal"}, nil},
+	{"manual", []string{"docs"}, nil},
+	{"examples", []string{"docs/examples"}, nil},
 	{"node", []string{"node"}, []string{"helpers"}},
 	{"history", []string{"harness/history", "internal/history"}, []string{"helpers"}},
 	{"checker", []string{"checker"}, []string{"helpers", "history"}},
@@ -35,7 +37,7 @@ var layers = []layer{
 	{"findings", []string{"internal/search/ledger", "internal/prose"}, []string{"helpers", "history", "checker"}},
 	{"reports", []string{"reports"}, []string{"helpers", "history", "checker", "findings"}},
 	{"trials", []string{"internal/search"}, belowTrials},
-	{"commands", []string{"cmd"}, append(belowTrials, "trials")},
+	{"commands", []string{"cmd"}, append(belowTrials, "trials", "manual")},
 }
 
 var belowTrials = []string{"helpers", "node", "history", "checker", "workloads", "nemesis", "system files", "harness", "findings", "reports"}

@@ -40,11 +40,35 @@ client: python3 client.py
 	}
 }
 
+func TestInitWritesThePageForAgents(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "RIFT.md")
+	code, out, errOut := rift(t, "init", dir, "--agents")
+	if files, _ := os.ReadDir(dir); code != e2e.ExitValid || !strings.HasPrefix(out, path) || len(files) != 1 {
+		t.Fatalf("exit %d, %s%s; %d files", code, out, errOut, len(files))
+	}
+	page := e2e.Read(t, path)
+	if page != e2e.Read(t, filepath.Join(repository, "docs/guides/agents.md")) {
+		t.Errorf("got %s", page)
+	}
+	if strings.Contains(page, "](") || strings.Contains(page, "docs/") {
+		t.Error("the page refers to the manual, which a project does not have")
+	}
+	if err := os.WriteFile(path, []byte("edited"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	code, _, errOut = rift(t, "init", dir, "--agents")
+	if code != e2e.ExitUsage || !strings.Contains(errOut, "will not overwrite "+path) || e2e.Read(t, path) != "edited" {
+		t.Errorf("again: exit %d, %s", code, errOut)
+	}
+}
+
 func TestInitRefusesWhatItCannotWrite(t *testing.T) {
 	for want, args := range map[string][]string{
 		"--program and --image cannot be used together":         {"--program", "x", "--image", "y"},
 		`invalid --client "phyton" (did you mean`:               {"--program", "x", "--client", "phyton"},
 		"cannot tell from the directory what a node should run": {"--client", "http"},
+		"--agents and --workflow cannot be used together":       {"--agents", "--workflow"},
 		"--debian needs --args":                                 {"--debian", "redis-server"},
 		"invalid --port 70000: must be 1 to 65535":              {"--program", "x", "--port", "70000"},
 		"invalid DIR nothere: must be an existing directory":    {"nothere"},

@@ -16,13 +16,17 @@ func TestExamplesInTheDocs(t *testing.T) {
 		}
 		page = append(page, text...)
 	}
+	proto, err := os.ReadFile("../../docs/examples/clients/kv.proto")
+	if err != nil {
+		t.Fatal(err)
+	}
 	examples := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(page, -1)
 	if len(examples) < 4 {
 		t.Fatalf("%d examples", len(examples))
 	}
 	for _, e := range examples {
 		path := write(t, "system.yaml", string(e[1]), "kv", "", "store", "", "client.py", "", "client.lua", "", "patroni.yml.tmpl", "",
-			"docker-compose.yml", ownStore, "Dockerfile", "FROM scratch")
+			"docker-compose.yml", ownStore, "Dockerfile", "FROM scratch", "kv.proto", string(proto), "etcd", "")
 		if _, err := Read(path); err != nil {
 			t.Errorf("%s: %v", e[1], err)
 		}

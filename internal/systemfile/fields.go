@@ -43,7 +43,7 @@ var fileFields = []yamlconf.Field[document]{
 		"a Docker Compose file whose services become the roles"),
 	yamlconf.NewField("kubernetes", yamlconf.Object("manifests or a chart, and pod labels", kubernetesFields),
 		func(d *document, v Kubernetes) { d.Kubernetes = &v },
-		"what to install on Kubernetes, instead of the fields that say what a node runs; see the Kubernetes guide"),
+		"what to install on Kubernetes, instead of the fields that say what a node runs"),
 	yamlconf.NewField("roles", yamlconf.Map("a mapping from names to roles", roleName, yamlconf.Object("a mapping of node fields", slices.Concat(roleFields, storeFields, serviceFields))),
 		setRoles,
 		"several kinds of node, in the order in which they start"),

@@ -164,7 +164,7 @@ $(BIN)/engines/podman:
 $(BIN)/engines/%:
 	@cmd/internal/dev/machines/unpack $* $@ docker.io iptables mount
 
-kubernetes: ## build Kubernetes and Helm into RIFT_KUBE_BIN, once; kubernetes-test uses them: docs/guides/kubernetes.md
+kubernetes: ## build Kubernetes and Helm into RIFT_KUBE_BIN, once; kubernetes-test uses them: docs/guides/machines.md
 	cmd/internal/dev/kubelab/build $(RIFT_KUBE_BIN)
 
 kubernetes-test: build kubernetes ## start a cluster of three machines, test --cluster kubernetes on it, and remove it

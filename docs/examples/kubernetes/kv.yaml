@@ -1,4 +1,4 @@
-# A store that a Helm chart installs. See docs/guides/kubernetes.md.
+# A store that a Helm chart installs. See docs/guides/machines.md.
 kubernetes:
   chart: chart
   set: {replicas: $NODES}

@@ -1,4 +1,4 @@
-# A soak in three parts, which share a volume. See docs/guides/parts.md.
+# A soak in three parts, which share a volume. See docs/guides/machines.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: rift-store}

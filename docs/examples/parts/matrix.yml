@@ -1,4 +1,4 @@
-# A search in parts on GitHub Actions: copy this file to .github/workflows. See docs/guides/parts.md.
+# A search in parts on GitHub Actions: copy this file to .github/workflows. See docs/guides/machines.md.
 name: search
 
 on:

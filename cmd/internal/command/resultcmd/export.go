@@ -22,7 +22,7 @@ func (a app) exportCommand() *cobra.Command {
 		Use:   "export DIR...",
 		Short: "Export runs as JSON lines or CSV",
 		Long: `Exports one table from one or more runs, for jq, DuckDB, pandas or a
-spreadsheet. docs/reference/export.md lists the columns and example queries.
+spreadsheet. docs/reference/results.md lists the columns and example queries.
 
 Tables:
 ` + strings.Join(tables, "\n"),

@@ -28,6 +28,7 @@ type initFlags struct {
 	args     string
 	plan     starter.Plan
 	run, yes bool
+	agents   bool
 }
 
 func (a app) initCommand() *cobra.Command {
@@ -42,10 +43,13 @@ the workflow for that.
 
 It looks in DIR for a Docker Compose file, a Go program, a Dockerfile or an
 executable. On a terminal, it prompts for anything else that it needs. It never
-overwrites a file.`,
+overwrites a file.
+
+--agents writes only RIFT.md, which tells a coding agent how to test your store.`,
 		Example: `  rift init
   rift init --program ./kv --args '-id $NAME -listen $IP:8080 -data $DATA' --client python
-  rift init --compose docker-compose.yml --run`,
+  rift init --compose docker-compose.yml --run
+  rift init --agents`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return usage.Errorf("expected at most one directory, but got %d arguments", len(args))
@@ -75,6 +79,7 @@ overwrites a file.`,
 	f.StringVar(&o.plan.Client, "client", "", "client protocol or language: "+strings.Join(starter.Clients(), ", "))
 	f.IntVar(&o.plan.Port, "port", 0, "TCP port on which a node serves clients")
 	f.BoolVar(&o.plan.Workflow, "workflow", false, "create a GitHub Actions workflow (default: true if DIR has .github)")
+	f.BoolVar(&o.agents, "agents", false, "create only "+starter.AgentsFile+", with instructions for coding agents")
 	f.BoolVar(&o.run, "run", false, "run the first test immediately")
 	f.BoolVarP(&o.yes, "yes", "y", false, "do not prompt; use only the flags and what is found in DIR")
 	return c
@@ -85,6 +90,9 @@ func (a app) init(c *cobra.Command, o initFlags, dir string) error {
 	plan, err := o.complete(c, dir)
 	if err != nil {
 		return err
+	}
+	if o.agents {
+		return a.initAgents(c, dir)
 	}
 	if o.plan.Workflow && !slices.ContainsFunc(starter.Sources, c.Flags().Changed) {
 		if files, err := starter.Existing(dir, o.plan.Name); err != nil || files != nil {
@@ -132,6 +140,20 @@ func (a app) init(c *cobra.Command, o initFlags, dir string) error {
 		}
 	}
 	return nil
+}
+
+// initAgents writes only the instructions for coding agents, who then write the other files.
+func (a app) initAgents(c *cobra.Command, dir string) error {
+	for _, name := range slices.Concat(starter.Sources, []string{"args", "name", "service", "client", "port", "workflow", "run"}) {
+		if c.Flags().Changed(name) {
+			return usage.Errorf("--agents and --%s cannot be used together", name)
+		}
+	}
+	files, err := starter.Agents(dir)
+	if err != nil {
+		return err
+	}
+	return a.writeFiles(dir, files, "")
 }
 
 // writeFiles creates some starter files, and lists them after an introduction.

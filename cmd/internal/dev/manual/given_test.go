@@ -66,29 +66,29 @@ var given = map[string]setting{
 admin: {compact: sync $DATA/log}
 backup: {save: cat $DATA/log, restore: cp $BACKUP $DATA/log}
 END`},
+	"docs/guides/agents.md": {
+		programs: []string{"jq"}, shortens: "--workloads durability --runs 1 --seed 1",
+		before: fixedStore + `cp docs/examples/store/kv.py kv
+			printf '#!/bin/sh\ncp kv.py kv\n' >build.sh && chmod +x build.sh`,
+	},
 	"docs/guides/application.md": {programs: []string{"docker"}, before: "(cd docs/examples/shop\n" + shopImages + ")"},
 	"docs/guides/ci.md":          {programs: []string{"cc"}, before: correctStore + "GITHUB_STEP_SUMMARY=summary.md", shortens: firstRuns},
-	"docs/guides/clients.md":     {before: yourStore},
-	"docs/guides/databases.md":   {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s STORES=pebble"},
-	"docs/guides/debug.md":       {before: failedRun},
-	"docs/guides/fixes.md":       {programs: []string{"jq"}, before: yourStore},
-	"docs/guides/go.md": {before: `GOFLAGS= # the reader runs go test in a module beside the clone
-		mkdir ../rift && mv * ../rift && cp ../rift/docs/examples/store/* . && go mod init example.com/kv`},
-	"docs/guides/grpc.md":       {before: etcdTools},
-	"docs/guides/guarantees.md": {programs: []string{"cc"}, before: night, shortens: "--runs 3"},
-	"docs/guides/parts.md":      {programs: []string{"cc"}, before: correctStore, shortens: "--runs 4 --jobs 1"},
-	"docs/guides/plans.md":      {before: yourStore},
-	"docs/guides/races.md":      {before: yourStore},
-	"docs/guides/reproduce.md": {
+	"docs/guides/clients.md":     {before: yourStore + etcdTools},
+	"docs/guides/databases.md":   {programs: []string{"docker"}, before: "SYSTEMS_TIME=10s"},
+	"docs/guides/failures.md": {
 		// The durability workload sees any lost write, whereas a register may be overwritten first.
 		before: failedRun + `rift run kv.yaml -w durability --nemesis power --time 5s --rate 50 --seed 2 || cp -rL store/latest REAL_DIR`,
 	},
-	"docs/guides/soak.md":            {programs: []string{"cc"}, before: correctStore, shortens: firstRuns},
-	"docs/guides/ssh.md":             {programs: []string{"openssl"}},
+	"docs/guides/go.md": {before: `GOFLAGS= # the reader runs go test in a module beside the clone
+		mkdir ../rift && mv * ../rift && cp ../rift/docs/examples/store/* . && go mod init example.com/kv`},
+	"docs/guides/machines.md": {programs: []string{"cc", "openssl"}, before: correctStore, shortens: "--runs 4 --jobs 1"},
+	"docs/guides/plans.md":    {before: yourStore},
+	// Four runs reach all the faults that the page names.
+	"docs/guides/soak.md":            {programs: []string{"cc", "jq"}, before: correctStore, shortens: "--runs 4 --jobs 1 --seed 1"},
 	"docs/guides/troubleshooting.md": {programs: []string{"cc"}, before: night},
 
-	"docs/reference/export.md": {programs: []string{"jq"}, before: failedRun},
-	"docs/reference/faults.md": {before: "cp bin/node kv-v2"},
+	"docs/reference/results.md":    {programs: []string{"jq"}, before: failedRun},
+	"docs/reference/simulation.md": {before: yourStore},
 
 	"docs/node/README.md":     {isolated: true},
 	"docs/node/clusterctl.md": {isolated: true, after: stopCluster},

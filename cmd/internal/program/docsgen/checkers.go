@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// A checkerRow describes a checker, or one of its methods, for docs/reference/checkers.md and
-// checker/README.md. Paths are relative to the repository's root.
+// A checkerRow describes a checker, or one of its methods, for checker/README.md. Paths are
+// relative to the repository's root.
 type checkerRow struct {
 	code      string // the Go type that has the Check method
 	name      string // its name in results
@@ -277,7 +277,7 @@ var checkerRows = []checkerRow{
 	},
 	{
 		code: "runs.Refusals", name: "refusals",
-		guarantee: "[requests that must be refused](../guides/admin.md#requests-that-must-be-refused) never succeed",
+		guarantee: "[requests that must be refused](../guides/admin.md#admin-operations) never succeed",
 		cost:      "O(f)",
 		rejects:   "checker/internal/runs/testdata/refusals/invalid-accepted",
 		accepts:   "checker/internal/runs/testdata/refusals/valid-refused",

@@ -31,14 +31,12 @@ func (d Docs) parts() map[string]map[string]func() (string, error) {
 	kinds := slices.Concat(nemesis.Kinds, nemesis.SimulatedKinds, nemesis.ObjectKinds)
 	return map[string]map[string]func() (string, error){
 		"reference/histories.md":   {"example": d.example, "values": guarantees},
-		"reference/faults.md":      {"faults": faultSections(kinds, faultUse)},
+		"reference/faults.md":      {"faults": faultSections(kinds, faultUse), "kubernetes": faultSections(nemesis.KubernetesKinds, faultUse)},
 		"reference/disks.md":       {"states": diskStates},
-		"reference/commands.md":    {"commands": d.commands},
 		"reference/flags.md":       {"flags": d.flags},
 		"internals/benchmarks.md":  {"faults": d.faultTimes},
-		"guides/kubernetes.md":     {"faults": faultSections(nemesis.KubernetesKinds, faultUse)},
 		"reference/system-file.md": systemFileParts(),
-		"reference/checkers.md":    {"checkers": checkers, "workloads": workloadTable},
+		"reference/checkers.md":    {"workloads": workloadTable},
 
 		"../checker/README.md": {"methods": checkerMethods, "models": models},
 		"../nemesis/README.md": {"methods": faultSections(slices.Concat(kinds, nemesis.KubernetesKinds), faultMethod)},
@@ -112,12 +110,6 @@ func table(rows [][]string) string {
 		}
 	}
 	return b.String()
-}
-
-// commands returns the output of rift help --all.
-func (d Docs) commands() (string, error) {
-	_, out, err := d.Run("help", "--all")
-	return "```text\n" + out + "```", err
 }
 
 // flags returns a section with the whole help of each command.

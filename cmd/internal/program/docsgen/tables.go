@@ -15,17 +15,6 @@ import (
 	"rift/workloads"
 )
 
-// checkers lists what each checker verifies. The several methods of one checker are left out.
-func checkers() (string, error) {
-	var b strings.Builder
-	for _, r := range checkerRows {
-		if !strings.Contains(r.name, ": ") {
-			fmt.Fprintf(&b, "- `%s`: %s\n", r.name, r.guarantee)
-		}
-	}
-	return b.String(), nil
-}
-
 // checkerMethods returns the table of the checkers' costs, sources and tests.
 func checkerMethods() (string, error) {
 	links := strings.NewReplacer("](../", "](../docs/", "](", "](../docs/reference/")

@@ -22,7 +22,7 @@ func (d *Doctor) examineHosts(ctx context.Context) error {
 		}
 		f := Finding{Name: agent, Available: true, Saw: "connected"}
 		if err != nil {
-			f = Finding{Name: agent, Why: err.Error(), Get: "set up a login without a password prompt, as root or with sudo; see docs/guides/ssh.md"}
+			f = Finding{Name: agent, Why: err.Error(), Get: "set up a login without a password prompt, as root or with sudo; see docs/guides/machines.md"}
 		}
 		if err := d.reportMachine(name, append([]Finding{f}, findings...)); err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 	"rift/internal/search/ledger/guarantee"
 )
 
-// A Finding is a group of failures that probably have one cause. docs/reference/findings.md
+// A Finding is a group of failures that probably have one cause. docs/reference/soaks.md
 // describes its fields.
 type Finding struct {
 	// ID follows from what broke and where, and from none of Rift's wording. It is empty if that is

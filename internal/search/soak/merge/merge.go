@@ -1,5 +1,5 @@
 // Package merge combines the parts of a search or a soak in one results directory. It does not
-// change the parts, and can be repeated when more of them arrive. See docs/guides/parts.md.
+// change the parts, and can be repeated when more of them arrive. See docs/guides/machines.md.
 package merge
 
 import (
