@@ -222,8 +222,10 @@ func TestPowerFailUnderLoad(t *testing.T) {
 				}
 			})
 		}
-		writes := f.Counts().Writes
-		waitUntil(t, "some load", func() bool { return f.Counts().Writes > writes+100 })
+		// The writers share this process with the file system, so a busy core slows them down a lot.
+		for first, writes := f.Counts().Writes, f.Counts().Writes; writes <= first+100; writes = f.Counts().Writes {
+			waitUntil(t, "another write", func() bool { return f.Counts().Writes > writes })
+		}
 		if _, err := f.PowerFail(TornSectors, rand.New(rand.NewPCG(1, uint64(i)))); err != nil {
 			t.Fatal(err)
 		}
