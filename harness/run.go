@@ -16,6 +16,7 @@ import (
 
 	"rift/harness/gen"
 	"rift/harness/history"
+	"rift/harness/internal/idle"
 	"rift/harness/internal/samples"
 	"rift/harness/internal/script"
 	"rift/harness/internal/sparetime"
@@ -322,6 +323,11 @@ func (r *run) suggestKinds(err error) error {
 
 // phases runs the phases after the set-up.
 func (r *run) phases(ctx context.Context) error {
+	var polling *idle.Pool
+	if r.cluster.virtual() {
+		ctx, polling = idle.With(ctx)
+	}
+	defer polling.Close()
 	stopWatching := sched.Start(ctx, r.watch)
 	defer stopWatching()
 	storm := nemesis.HasStorm(r.Plan.Faults)
@@ -349,6 +355,7 @@ func (r *run) phases(ctx context.Context) error {
 	}
 	stopWatching()
 	r.lastViews(ctx)
+	polling.Close()
 	r.restorePhase(ctx)
 	if r.sim != nil && ctx.Err() == nil {
 		r.shutDownPhase(ctx, r.sim)

@@ -23,6 +23,7 @@ type pacing struct {
 	since   time.Duration   // when the current rest began
 	waiters int             // for which the current rest lasts
 	free    chan struct{}   // closed when the exclusive fault that has its turn is healed; see Runner.Serial
+	calm    chan struct{}   // closed when begun is next 0; nil if nothing waits for that
 	hadTurn map[string]bool // kinds of which a fault has begun
 }
 
@@ -100,11 +101,22 @@ func (r *Runner) beginTurn(ctx context.Context, f history.PlannedFault) bool {
 
 // awaitCalm waits until the faults that have begun are healed.
 func (r *Runner) awaitCalm(ctx context.Context) {
-	const interval = 10 * time.Millisecond
-	for calm := false; !calm && sched.Sleep(ctx, interval); {
-		r.pacing.mu.Lock()
-		calm = r.pacing.begun == 0
-		r.pacing.mu.Unlock()
+	p := &r.pacing
+	p.mu.Lock()
+	if p.begun > 0 && p.calm == nil {
+		p.calm = make(chan struct{})
+	}
+	calm := p.calm
+	if p.mu.Unlock(); calm != nil {
+		sched.Wait(ctx, calm)
+	}
+}
+
+// count adds n to the number of faults that have begun. The caller must hold the lock.
+func (p *pacing) count(n int) {
+	if p.begun += n; p.begun == 0 && p.calm != nil {
+		close(p.calm)
+		p.calm = nil
 	}
 }
 
@@ -133,7 +145,7 @@ func (r *Runner) postpone(wait func()) {
 func (r *Runner) countTurn(n int) {
 	r.pacing.mu.Lock()
 	defer r.pacing.mu.Unlock()
-	r.pacing.begun += n
+	r.pacing.count(n)
 }
 
 func (r *Runner) endTurn(f history.PlannedFault) {
@@ -143,7 +155,8 @@ func (r *Runner) endTurn(f history.PlannedFault) {
 	p := &r.pacing
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.begun, p.quiet = p.begun-1, r.Record.Now()
+	p.quiet = r.Record.Now()
+	p.count(-1)
 	if r.Serial && exclusive(f) && f.Trigger == nil {
 		close(p.free)
 		p.free = nil

@@ -9,6 +9,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/idle"
 	"rift/harness/internal/ops"
 )
 
@@ -23,9 +24,8 @@ func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error)
 	if err != nil {
 		return history.View{}, err
 	}
-	c, r := d.client(n, all), all[view]
-	defer c.Close()
-	a, err := c.do(ctx, r, nil)
+	r := all[view]
+	a, err := d.poll(ctx, n, all, r)
 	if err != nil {
 		return history.View{}, err
 	}
@@ -36,6 +36,25 @@ func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error)
 		}
 	}
 	return v, r.readPosition(a.body, &v)
+}
+
+// poll sends a request that changes nothing, on an idle connection if the context has one. That may
+// have broken unnoticed, as in a power failure, so only a new one can show that the node is down.
+func (d *Driver) poll(ctx context.Context, n harness.Node, all map[string]*request, r *request) (response, error) {
+	pool, address := idle.From(ctx), d.base(n)
+	c, reused := pool.Take(address).(*client)
+	if !reused {
+		c = d.client(n, all)
+	}
+	a, err := c.do(ctx, r, nil)
+	if err == nil {
+		pool.Put(address, c)
+		return a, nil
+	}
+	if c.Close(); reused && ctx.Err() == nil {
+		return d.poll(ctx, n, all, r)
+	}
+	return a, err
 }
 
 // leadership returns the view in a response's value.
