@@ -296,7 +296,8 @@ type Kafka = logs.Kafka
 
 // TotalQueue checks that no value in a queue is lost, duplicated or unexpected. "enqueue" takes a
 // unique value, "dequeue" returns one or null, and "drain" returns an array of all remaining
-// values. Its fields are:
+// values. "abandon" takes a value without acknowledging it, so the queue must deliver it again.
+// Its fields are:
 //
 //	FIFO        bool // values must be dequeued in order
 //	AtLeastOnce bool // a value may be dequeued more than once; without FIFO, a poll may miss it

@@ -20,13 +20,14 @@ const (
 // keeps moving to new queues, since checking the order of a long history is expensive. Unordered
 // queues are used for the whole run, so that a client can create them beforehand.
 var queue = Workload{
-	Name:    "queue",
-	Doc:     "enqueues and dequeues unique values, and drains the queues at the end; first in, first out",
-	Needs:   []string{"enqueue", "dequeue", "drain"},
-	Writes:  []string{"enqueue", "dequeue"},
-	Feature: history.Queues,
-	Tests:   []history.Guarantee{history.WritesSurvive, history.OtherResults},
-	Options: []history.Option{writeMix},
+	Name:     "queue",
+	Doc:      "enqueues and dequeues unique values, and drains the queues at the end; first in, first out",
+	Needs:    []string{"enqueue", "dequeue", "drain"},
+	Optional: []string{"abandon"},
+	Writes:   []string{"enqueue", "dequeue"},
+	Feature:  history.Queues,
+	Tests:    []history.Guarantee{history.WritesSurvive, history.OtherResults},
+	Options:  []history.Option{writeMix},
 	Main: func(p Params) gen.Generator {
 		if p.writesInTurn() {
 			return gen.Func(queuesInTurn)
@@ -37,9 +38,13 @@ var queue = Workload{
 		}
 		return gen.PerKey(queues, func(i int) gen.Generator {
 			key, seed := fmt.Sprintf("q%d", i), int64(gen.Draw(p.Seed, i))
+			abandoning := p.has("abandon") && (int64(i)+p.Seed)%2 == 0 // the others show their order
 			return gen.Limit(limit, gen.Func(func(j int) gen.Op {
 				if enqueues(gen.Draw(seed, j), j, p.Unordered) {
 					return gen.Op{F: "enqueue", Key: key, Value: number(j)}
+				}
+				if abandoning && gen.Draw(seed, -j-1)%3 == 0 {
+					return gen.Op{F: "abandon", Key: key}
 				}
 				return gen.Op{F: "dequeue", Key: key}
 			}))

@@ -102,6 +102,13 @@ func Fitting(functions []string) []Workload {
 	return lists.Filter(All, func(w Workload) bool { return len(missing(w.Needs, functions)) == 0 })
 }
 
+// HasOption reports whether any workload has an option with a name.
+func HasOption(name string) bool {
+	return slices.ContainsFunc(All, func(w Workload) bool {
+		return slices.ContainsFunc(w.Options, func(o history.Option) bool { return o.Name == name })
+	})
+}
+
 // WritesOf returns those of a client's functions that some workload declares to store something.
 func WritesOf(functions []string) (writes []string) {
 	for _, w := range All {

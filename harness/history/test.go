@@ -161,7 +161,7 @@ func (t Test) SimulatedStart() time.Time {
 
 // standardReads lists the functions of the client protocol whose responses are observations. The
 // IDs of findings depend on it.
-var standardReads = []string{"read", "get", "list", "scan", "dequeue", "poll", "watch"}
+var standardReads = []string{"read", "get", "list", "scan", "dequeue", "abandon", "poll", "watch"}
 
 // IsRead reports whether a function observes the system, rather than storing something in it.
 func (t Test) IsRead(function string) bool {

@@ -31,10 +31,15 @@ func (q *queueHistory) lost() (open int) {
 		if excused > 0 {
 			doubt = fmt.Sprintf(" Only %s could have taken any of them.", words.Count(excused, "indeterminate dequeue"))
 		}
-		a := breach.AnomalyOf(queueLost, []history.Operation{first, empty},
-			"%s lost from %s: %s. %s was acknowledged by %s %s and never dequeued, but %s found the queue empty %s.%s",
+		proof, fate := []history.Operation{first, empty}, " and never dequeued"
+		if left := missing[0].left; left != nil {
+			proof = slices.Insert(proof, 1, q.Operation(*left))
+			fate = fmt.Sprintf(", abandoned by its consumer %s and never dequeued", words.At(proof[1].Completed))
+		}
+		a := breach.AnomalyOf(queueLost, proof,
+			"%s lost from %s: %s. %s was acknowledged by %s %s%s, but %s found the queue empty %s.%s",
 			lostOf(len(missing), excused), named("queue", first.Key), words.Few(len(missing), func(i int) string { return missing[i].value }),
-			missing[0].value, words.Who(first), words.At(first.Completed), words.Who(empty), words.At(empty.Completed), doubt)
+			missing[0].value, words.Who(first), words.At(first.Completed), fate, words.Who(empty), words.At(empty.Completed), doubt)
 		a.Key, a.Node = first.Key, empty.Node
 		return a
 	})
@@ -153,7 +158,7 @@ func (q *queueHistory) keepLastDrain() {
 
 // isEmptied reports whether an earlier drain has left nothing for a removal to take.
 func (q *queueHistory) isEmptied(removal timeline.Span) bool {
-	return !q.asked.allowsEmptyPolls() && slices.ContainsFunc(q.empty, func(e timeline.Span) bool {
+	return !q.allowsEmptyPolls() && slices.ContainsFunc(q.empty, func(e timeline.Span) bool {
 		return e.End < removal.Start && q.Operation(e).F == "drain" &&
 			!slices.ContainsFunc(q.order, func(i *queued) bool { return i.ok && i.in.End > e.Start })
 	})

@@ -22,6 +22,9 @@ import (
 // "Aspect-oriented linearizability proofs", CONCUR 2013, found in O(n log n) time. Any of them
 // proves that the queue is not linearizable. Their absence does not prove that it is; the Queue
 // model decides that.
+//
+// "abandon" takes a value without acknowledging it, so the queue must deliver that again. Such a
+// queue may look empty meanwhile and has no order, and only its last drain shows a loss.
 type TotalQueue struct {
 	FIFO bool
 	// AtLeastOnce allows a value to be dequeued again. An indeterminate dequeue may hold one value
@@ -49,9 +52,10 @@ var queueGuarantees = []breach.Guarantee{
 // queued is one value of a queue.
 type queued struct {
 	value string
-	in    timeline.Span // its enqueue; Start is timeline.Never if there is none
-	out   timeline.Span // its first removal; Start is timeline.Never if there is none
-	ok    bool          // the enqueue was acknowledged
+	in    timeline.Span  // its enqueue; Start is timeline.Never if there is none
+	out   timeline.Span  // its first removal; Start is timeline.Never if there is none
+	ok    bool           // the enqueue was acknowledged
+	left  *timeline.Span // the last abandon that took it; nil if there was none
 }
 
 // queueHistory holds the operations on one queue.
@@ -66,6 +70,8 @@ type queueHistory struct {
 	pending []int32         // invocations of indeterminate removals
 	drained bool            // one of these was a drain
 	removed int
+	// abandoned means that a consumer may have taken a value without acknowledging it.
+	abandoned bool
 }
 
 // Check implements Checker.
@@ -78,7 +84,7 @@ func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
 	}
 	b := breach.New(queueGuarantees...)
 	queues := v.Objects(all)
-	put, removed, open := 0, 0, 0
+	put, removed, open, checked := 0, 0, 0, c
 	var unseen []string // queues of which values are missing without an explanation
 	for _, o := range queues {
 		q := &queueHistory{View: v, asked: c, found: b, items: make(map[string]*queued), failed: make(map[string]timeline.Span)}
@@ -92,17 +98,18 @@ func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
 				return breach.Unreadable(r, err)
 			}
 		}
-		if c.allowsEmptyPolls() {
+		if q.allowsEmptyPolls() {
 			q.keepLastDrain()
 		}
+		checked.FIFO = checked.FIFO && !q.abandoned
 		put, removed, open = put+len(q.order), removed+q.removed, open+q.lost()
 		if n := q.unaccounted(); n > 0 {
 			unseen = append(unseen, fmt.Sprintf("%s of %s", words.Count(n, "value"), named("queue", o.Key)))
 		}
-		if !c.allowsEmptyPolls() {
+		if !q.allowsEmptyPolls() {
 			q.notEmpty()
 		}
-		if c.FIFO {
+		if c.FIFO && !q.abandoned {
 			q.reordered()
 		}
 	}
@@ -117,7 +124,7 @@ func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
 		r.Advice = "Make sure that each queue is drained at the end, within --op-timeout."
 	default:
 		breach.Pass(&r, "%s enqueued in %s and %s dequeued; none was %s.",
-			words.Were(put, "value"), words.Count(len(queues), "queue"), words.Thousands(removed), c.ruledOut())
+			words.Were(put, "value"), words.Count(len(queues), "queue"), words.Thousands(removed), checked.ruledOut())
 		if open > 0 {
 			r.Summary += fmt.Sprintf(" The fate of %s more is unknown.", words.Thousands(open))
 		}
@@ -125,7 +132,9 @@ func (c TotalQueue) Check(_ context.Context, h history.History) verdict.Result {
 	return r
 }
 
-func (c TotalQueue) allowsEmptyPolls() bool { return c.AtLeastOnce && !c.FIFO }
+func (q *queueHistory) allowsEmptyPolls() bool {
+	return q.abandoned || q.asked.AtLeastOnce && !q.asked.FIFO
+}
 
 // ruledOut names the anomalies that the checker looked for.
 func (c TotalQueue) ruledOut() string {
@@ -142,7 +151,7 @@ func (c TotalQueue) ruledOut() string {
 // put records an enqueue.
 func (q *queueHistory) put(s timeline.Span) error {
 	o := q.Operation(s)
-	if o.F != "enqueue" {
+	if q.abandoned = q.abandoned || o.F == "abandon" && o.Type != history.Fail; o.F != "enqueue" {
 		return nil
 	}
 	value := decode.Text(o.Input)
@@ -166,8 +175,13 @@ func (q *queueHistory) take(s timeline.Span) error {
 	switch {
 	case o.F == "enqueue":
 		return nil
+	case o.F == "abandon":
+		if item := q.items[decode.Text(o.Output)]; item != nil && o.Type == history.OK {
+			item.left = &s
+		}
+		return nil
 	case o.F != "dequeue" && o.F != "drain":
-		return decode.BadValue(o, decode.UnknownFunction(o.F, "enqueue", "dequeue", "drain"))
+		return decode.BadValue(o, decode.UnknownFunction(o.F, "enqueue", "dequeue", "drain", "abandon"))
 	case o.Type == history.Fail:
 		return nil
 	case o.Type == history.Info && o.F == "drain" && q.isEmptied(s):

@@ -97,6 +97,9 @@ func (c Recovery) check(h history.History) verdict.Result {
 		if c.checkTimes(&r, h, c.Phases[at]); r.Verdict == verdict.Valid {
 			c.checkHangs(&r, h, back)
 		}
+		if r.Verdict == verdict.Valid {
+			c.checkStuckWrites(&r, h)
+		}
 		return r
 	}
 	switch {

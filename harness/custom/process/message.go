@@ -38,7 +38,7 @@ type answer struct {
 // telling lists the functions whose response carries a result. A client that forgets the value must
 // not appear to have read null.
 var telling = []string{
-	"read", "txn", "list", "get", "balances", "dequeue", "pop", "drain", "generate", "read-at", "watch", "campaign", "leader", view,
+	"read", "txn", "list", "get", "balances", "dequeue", "abandon", "pop", "drain", "generate", "read-at", "watch", "campaign", "leader", view,
 	"change", "scan", "read-watches", "guarded-write", "guarded-read",
 	"send", "poll", "read-log", "committed", "predicate-txn", "replica-txn",
 }

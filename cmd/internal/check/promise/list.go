@@ -169,7 +169,7 @@ var All = []Promise{
 	},
 	{
 		Name: "total-queue", needsEnd: always, Doc: "Every enqueued value is dequeued exactly once, and no other value is.",
-		Calls: queueCalls + ", or `null`: empty; `drain` → array of values",
+		Calls: queueCalls + ", or `null`: empty; `drain` → array of values; `abandon` → like `dequeue`, but the value is not acknowledged and must come back",
 		Settings: []Setting{
 			{"fifo", "false", "true: values must be dequeued in order"},
 			{"at-least-once", "false", "true: a value may be dequeued more than once"},

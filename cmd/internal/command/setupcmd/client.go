@@ -260,6 +260,7 @@ func (a app) checkClient(ctx context.Context, s *clientcheck.Session, o runspec.
 		Functions: s.Nodes[0].System.Functions(), Timeout: o.OpTimeout, Secrets: exchange.RedactorFor(s.Nodes[0].System, s.Test),
 		Own: s.File.OperationSpecs(), TryChecks: func(each func(string, error)) { s.TryChecks(ctx, each) }, Exited: s.Exited,
 	}
+	subject.Unordered = s.File.Model["fifo"] == "false"
 	subject.Binder, _ = s.Nodes[0].System.(clientcheck.Binder)
 	defer func() {
 		for _, c := range slices.Concat(subject.Clients, subject.Lists, []harness.Client{subject.Dead}) {

@@ -23,7 +23,7 @@ func TestStoresWithHabits(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		habit, lines, flags, plan string
-		elsewhere                 bool
+		elsewhere, abandons       bool
 		code                      int
 		says                      []string
 	}{
@@ -35,7 +35,12 @@ func TestStoresWithHabits(t *testing.T) {
 			habit: "redelivers", flags: "-w queue",
 			code: e2e.ExitInvalid, says: []string{"model: {at-least-once: true}", "> GET /dequeue/q", "< 200 OK"},
 		},
-		"and its file says so": {habit: "redelivers", lines: "model: {at-least-once: true}", flags: "-w queue", code: e2e.ExitValid},
+		"and its file says so":                         {habit: "redelivers", lines: "model: {at-least-once: true}", flags: "-w queue", code: e2e.ExitValid},
+		"a value that was not acknowledged comes back": {flags: "-w queue", abandons: true, code: e2e.ExitValid},
+		"or it is lost": {
+			habit: "forgets-deliveries", flags: "-w queue", abandons: true,
+			code: e2e.ExitInvalid, says: []string{"lost from queue"},
+		},
 		"only the leader serves": {
 			habit: "leader-only", lines: "recovery: 5s", flags: "-w durability -n 3", plan: "at 1s partition n2 for 1s",
 			code: e2e.ExitValid,
@@ -68,6 +73,9 @@ func TestStoresWithHabits(t *testing.T) {
 				text += fmt.Sprintf("  %s: {get: /%[1]s/$KEY/, value: .value}\n", f)
 			}
 			text += "  write: GET /write/$KEY/$VALUE\n  enqueue: GET /enqueue/$KEY/$VALUE\n"
+			if c.abandons {
+				text += "  abandon: {get: /abandon/$KEY/, value: .value}\n"
+			}
 			write := func(name, text string) string {
 				path := filepath.Join(dir, name)
 				if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

@@ -22,6 +22,7 @@ type check struct {
 	harmless  bool // the client can be used without it
 	optional  bool // a correct client may lack it, and then does without those workloads
 	dead      bool // it needs a node that is down
+	ordered   bool // it needs queues that keep their order
 	lists     bool // the keys of its transactions are lists
 	try       func(t *trial) error
 }
@@ -70,10 +71,18 @@ var checks = []check{
 		k := t.key()
 		return t.play(step{"increment", k, "5", ""}, step{"increment", k, "-2", ""}, step{"read", k, "", "3"})
 	}},
-	{what: "a queue returns its oldest value first", functions: []string{"enqueue", "dequeue", "drain"}, try: func(t *trial) error {
+	{what: "a queue returns each value once", functions: []string{"enqueue", "dequeue", "drain"}, try: func(t *trial) error {
+		k := t.key()
+		return t.play(step{"enqueue", k, "1", ""}, step{"dequeue", k, "", "1"}, step{"enqueue", k, "2", ""}, step{"drain", k, "", "[2]"})
+	}},
+	{what: "a queue returns its oldest value first", functions: []string{"enqueue", "dequeue", "drain"}, ordered: true, try: func(t *trial) error {
 		k := t.key()
 		return t.play(step{"enqueue", k, "1", ""}, step{"enqueue", k, "2", ""}, step{"enqueue", k, "3", ""},
 			step{"dequeue", k, "", "1"}, step{"drain", k, "", "[2,3]"})
+	}},
+	{what: "a drain returns a value that was abandoned", functions: []string{"enqueue", "abandon", "drain"}, try: func(t *trial) error {
+		k := t.key()
+		return t.play(step{"enqueue", k, "1", ""}, step{"abandon", k, "", "1"}, step{"drain", k, "", "[1]"})
 	}},
 	{what: "a log returns its records from an offset on", functions: []string{"send", "poll", "read-log"}, try: tryLog},
 	{what: "a log keeps its committed offset", functions: []string{"send", "commit", "committed"}, try: func(t *trial) error {

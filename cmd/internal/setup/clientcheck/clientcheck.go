@@ -23,6 +23,7 @@ import (
 // A Subject is the client under test.
 type Subject struct {
 	Functions []string
+	Unordered bool // its queues may return their values in any order
 	// Clients has at least one connection to each node.
 	Clients []harness.Client
 	// Lists, unless it is nil, replaces Clients in the checks of transactions on lists.
@@ -66,7 +67,7 @@ func Run(ctx context.Context, s Subject, each func(Result)) (serves []workloads.
 	t := &trial{ctx: ctx, Subject: s, prefix: "check-" + strconv.FormatInt(time.Now().UnixMicro(), 36)}
 	serves = workloads.Fitting(s.Functions)
 	for _, c := range checks {
-		if len(lacking(c.functions, s.Functions)) > 0 || c.dead && s.Dead == nil {
+		if len(lacking(c.functions, s.Functions)) > 0 || c.dead && s.Dead == nil || c.ordered && s.Unordered {
 			continue
 		}
 		t.calls, t.Clients = nil, s.Clients

@@ -113,3 +113,34 @@ func TestLargeValuesAreOfferedOnlyIfTheyDoNoHarm(t *testing.T) {
 		}
 	}
 }
+
+// stackClient has queues that return their newest value first. It may forget an abandoned one.
+type stackClient struct {
+	harness.Client
+	forgets bool
+	queues  map[string][]json.RawMessage
+}
+
+func (c *stackClient) Invoke(_ context.Context, op history.Op) (json.RawMessage, error) {
+	q := c.queues[op.Key]
+	switch {
+	case op.F == "enqueue":
+		c.queues[op.Key] = append(q, op.Value)
+		return op.Value, nil
+	case op.F == "drain":
+		return json.Marshal(q)
+	case op.F == "dequeue" || c.forgets:
+		c.queues[op.Key] = q[:len(q)-1]
+	}
+	return q[len(q)-1], nil
+}
+
+func TestAQueueMayLackOrderButMustDeliverAnAbandonedValueAgain(t *testing.T) {
+	for _, c := range []struct{ unordered, forgets, want bool }{{true, false, true}, {false, false, false}, {true, true, false}} {
+		client := &stackClient{forgets: c.forgets, queues: make(map[string][]json.RawMessage)}
+		s := Subject{Functions: []string{"enqueue", "dequeue", "drain", "abandon"}, Unordered: c.unordered, Clients: []harness.Client{client}, Timeout: time.Minute}
+		if fit, err := Run(t.Context(), s, func(Result) {}); err != nil || (len(fit) > 0) != c.want {
+			t.Errorf("%+v: %d workloads, %v", c, len(fit), err)
+		}
+	}
+}

@@ -151,14 +151,14 @@ func Judge(run *history.Run, report checker.Report, wanted ...Want) (_ tally.Res
 			return tally.Failed, ""
 		}
 	}
-	switch {
+	switch recovery, _ := resultOf(report, "recovery"); {
 	case hidden:
 		return tally.Hidden, prose.Lead(report.Reason)
 	case len(misbehaviour) > 0 && lacksFinalReads(report):
 		return tally.Unreadable, prose.Lead(misbehaviour[0].Story[0])
 	case len(misbehaviour) > 0:
 		return tally.Inconclusive, prose.Lead(misbehaviour[0].Story[0])
-	case lacksFinalReads(report) && !mayRefuse(run, report), run.Test.Exec != nil && report.Verdict == checker.Unknown:
+	case lacksFinalReads(report) && !mayRefuse(run, report), recovery.Counts["stuck"] > 0, run.Test.Exec != nil && report.Verdict == checker.Unknown:
 		return tally.Inconclusive, prose.Lead(report.Reason)
 	}
 	if len(wanted) == 0 {

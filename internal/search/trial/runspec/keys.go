@@ -11,7 +11,7 @@ import (
 // keyedFunctions lists the functions that learn their key only from $KEY, and whose results are
 // wrong if the store takes several keys for one.
 var keyedFunctions = []string{
-	"read", "write", "cas", "delete", "add", "list", "increment", "put-ttl", "enqueue", "dequeue", "drain",
+	"read", "write", "cas", "delete", "add", "list", "increment", "put-ttl", "enqueue", "dequeue", "abandon", "drain",
 	"send", "poll", "read-log", "commit", "committed", "campaign", "resign", "leader",
 }
 

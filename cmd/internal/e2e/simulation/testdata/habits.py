@@ -38,6 +38,11 @@ def execute(function, key, value):
         queue.append(value)
     elif function == "dequeue" and queue:
         return {"value": queue[0] if habit == "redelivers" else queue.pop(0)}
+    elif function == "abandon" and queue:
+        value = queue.pop(0)
+        if habit != "forgets-deliveries":
+            queue.append(value)
+        return {"value": value}
     elif function == "drain":
         return {"value": queues.pop(key)}
     return {"value": registers.get(key)}
