@@ -83,6 +83,9 @@ func (p *process) await(ctx context.Context, note func(report)) report {
 		if r.Outcome != nil {
 			return r
 		}
+		if observe, ok := ctx.Value(observerKey{}).(func(report)); ok {
+			observe(r)
+		}
 		note(r)
 	}
 }

@@ -41,6 +41,8 @@ type report struct {
 	NeedsCopy     bool            `json:",omitempty"` // so may one with CopyImages
 	NeedsPatience bool            `json:",omitempty"` // or one with Patient
 	Time          time.Duration   `json:",omitempty"` // that has been simulated
+	Work          time.Duration   `json:",omitempty"` // so far; see Outcome
+	SetUpWork     time.Duration   `json:",omitempty"` // likewise
 	Saved         *place          `json:",omitempty"` // it waits for an order
 	Paused        *debugger.Pause `json:",omitempty"` // it waits for an order of its debugger
 	Dropped       bool            `json:",omitempty"` // its last snapshot
@@ -58,7 +60,9 @@ type report struct {
 // time, and copies the harness's warnings to warnings. If the context ends early, the error is
 // [harness.ErrInterrupted], and the recorded part can be checked.
 func Run(ctx context.Context, j Job, progress func(time.Duration), warnings io.Writer) (Outcome, error) {
-	return retry(placeMidnight(ctx, j), func(a attempt) (report, error) { return a.run(ctx, progress, warnings) })
+	return j.unlessCrawling(ctx, func(ctx context.Context) (Outcome, error) {
+		return retry(placeMidnight(ctx, j), func(a attempt) (report, error) { return a.run(ctx, progress, warnings) })
+	})
 }
 
 // retry runs attempts at a job until one needs no other.

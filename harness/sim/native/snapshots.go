@@ -60,6 +60,10 @@ type saved struct {
 // Run runs a job. If the job is new, it is saved only if more is set, which says that others like
 // it will follow. If a world cannot be saved, Run says so once, and starts from boot.
 func (c *Snapshots) Run(ctx context.Context, j Job, more bool, progress func(time.Duration), warnings io.Writer) (Outcome, error) {
+	return j.unlessCrawling(ctx, func(ctx context.Context) (Outcome, error) { return c.runJob(ctx, j, more, progress, warnings) })
+}
+
+func (c *Snapshots) runJob(ctx context.Context, j Job, more bool, progress func(time.Duration), warnings io.Writer) (Outcome, error) {
 	return retry(placeMidnight(ctx, j), func(a attempt) (report, error) {
 		if j.InMemory && (len(j.Updates) == 0 || !more || c.givenUp()) {
 			return c.runResident(ctx, a, progress, warnings)

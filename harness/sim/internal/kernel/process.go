@@ -196,6 +196,7 @@ func (t *thread) clone() int64 {
 }
 
 func (p *Process) fork(id int, sharesMemory bool) *Process {
+	p.machine.world.work += forkWork
 	child := p.machine.newProcess(id, p.inherited)
 	child.parent, child.program, child.fds, child.mapped = p, p.program, maps.Clone(p.fds), p.mapped.clone()
 	child.group, child.session, p.children = p.group, p.session, append(p.children, child)

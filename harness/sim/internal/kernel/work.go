@@ -7,10 +7,11 @@ import "time"
 // The CPU time that the steps of a simulation typically take, including what programs compute
 // between them. Only their ratios matter.
 const (
-	stopWork  = 40 * time.Microsecond // a system call or a breakpoint that stops its thread
-	offerWork = 9 * time.Microsecond  // a system call that does not
-	dataWork  = 20 * time.Nanosecond  // a byte that a node sends or receives
-	codeWork  = 4 * time.Nanosecond   // a byte of code that a process loads
+	stopWork  = 40 * time.Microsecond  // a system call or a breakpoint that stops its thread
+	offerWork = 9 * time.Microsecond   // a system call that does not
+	forkWork  = 500 * time.Microsecond // a new process, and its exit
+	dataWork  = 20 * time.Nanosecond   // a byte that a node sends or receives
+	codeWork  = 4 * time.Nanosecond    // a byte of code that a process loads
 )
 
 // Work estimates the CPU time that the world has taken, from what it has done. Unlike a
