@@ -59,6 +59,15 @@ func (v Values) Lowest() (all []string, ranged bool) {
 	return all, ranged
 }
 
+// Bound returns the upper or the lower bound of the first value, which must be a range.
+func (v Values) Bound(upper bool) string {
+	n, high, unit, _ := parseRange(v[0])
+	if upper {
+		n = high
+	}
+	return strconv.FormatInt(n, 10) + unit
+}
+
 // Low returns the values with their first range cut to its lowest third, by orders of magnitude. It
 // returns nil unless that range spans at least one order. A narrower one is usually for a timer or
 // the like, and does not decide whether some work happens at all.

@@ -68,3 +68,18 @@ func AddOnce[T comparable](list []T, values ...T) []T {
 	}
 	return list
 }
+
+// InTurns returns the elements so that each key has a turn before any has another. Within a turn,
+// they keep their order.
+func InTurns[T any, K comparable](list []T, key func(T) K) []T {
+	var turns [][]T
+	seen := make(map[K]int)
+	for _, v := range list {
+		turn := seen[key(v)]
+		if seen[key(v)]++; turn == len(turns) {
+			turns = append(turns, nil)
+		}
+		turns[turn] = append(turns[turn], v)
+	}
+	return slices.Concat(turns...)
+}

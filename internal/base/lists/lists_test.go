@@ -2,6 +2,7 @@ package lists
 
 import (
 	"reflect"
+	"slices"
 	"strconv"
 	"testing"
 )
@@ -29,5 +30,12 @@ func TestResults(t *testing.T) {
 		if !reflect.DeepEqual(c.got, c.want) {
 			t.Errorf("%s: got %#v, want %#v", what, c.got, c.want)
 		}
+	}
+}
+
+func TestInTurns(t *testing.T) {
+	got := InTurns([]string{"a1", "a2", "b1", "a3", "c1", "b2"}, func(s string) byte { return s[0] })
+	if want := []string{"a1", "b1", "c1", "a2", "b2", "a3"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -2,11 +2,11 @@ package bughunt
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"slices"
@@ -119,10 +119,8 @@ func (h *Hunt) Run(ctx context.Context) ([]Attempt, error) {
 
 // openAttempts reads a hunt's file, if it exists, and opens it for appending. If name is empty,
 // nothing is saved.
-func openAttempts(name string) (done []Attempt, keep io.WriteCloser, err error) {
-	if name == "" {
-		return nil, discard{io.Discard}, nil
-	}
+func openAttempts(name string) (done []Attempt, keep *os.File, err error) {
+	name = cmp.Or(name, os.DevNull)
 	text, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, fmt.Errorf("%w: %w", ErrFile, err)
@@ -140,11 +138,6 @@ func openAttempts(name string) (done []Attempt, keep io.WriteCloser, err error) 
 	}
 	return done, f, nil
 }
-
-type discard struct{ io.Writer }
-
-// Close does nothing.
-func (discard) Close() error { return nil }
 
 // String describes a finished attempt in a line.
 func (a Attempt) String() string {

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -37,7 +38,7 @@ func (b Builds) ForBase(t history.Test) history.Test {
 }
 
 func without(options map[string]string, names []string) map[string]string {
-	fewer := maps.Clone(options)
+	fewer := maps.Collect(maps.All(options)) // never nil
 	maps.DeleteFunc(fewer, func(name, _ string) bool { return slices.Contains(names, name) })
 	return fewer
 }
@@ -120,7 +121,7 @@ func (c *comparison) compare(ctx context.Context, run *history.Run) (result find
 		return finding.Baseline{Origin: finding.AlreadyPresent}, nil
 	}
 	if err == nil {
-		c.suspects = suspectsOf(run, same.Run, c.Races)
+		c.suspects = suspectsOf(run, cmp.Or(same.Run, new(history.Run)), c.Races)
 		result, err = c.measure(ctx, f.Baseline)
 	}
 	if err != nil || !result.Blames() || c.held() == nil {
@@ -179,10 +180,10 @@ func usesOtherFiles(run, other *history.Run) bool {
 
 // measure continues with tries on both builds until they decide, or are unlikely to.
 func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b finding.Baseline, err error) {
-	e := fix.Experiment{Subject: c, Pool: c.pool, Build: c.Base, Control: &c.Own, Earlier: fix.Counts{OfBuild: before.Base, OfControl: before.Own}}
+	e := fix.Experiment{Subject: c, Pool: c.pool, Build: c.Base, Control: &c.Own, AnyPass: true, Earlier: fix.Counts{OfBuild: before.Base, OfControl: before.Own}}
 	began := c.pool.Spent()
 	err = e.Run(ctx, finalTries, func() bool {
-		b = finding.Baseline{Origin: origins[tally.OfBase(e.OfBuild, e.OfControl)], Own: e.OfControl, Base: e.OfBuild, Cost: before.Cost + history.Duration(c.pool.Spent())}
+		b = finding.Baseline{Origin: origins[tally.OfBase(e.OfBuild, e.OfControl, false)], Own: e.OfControl, Base: e.OfBuild, Cost: before.Cost + history.Duration(c.pool.Spent())}
 		ran, counted := b.Base.All()-before.Base.All(), b.Base.Tries-before.Base.Tries
 		if failing := e.Example(tally.Failed); failing != nil && c.firstProbe > 0 && failing.NamesHolds() {
 			b.Race = failing.Holds[0]
@@ -203,7 +204,7 @@ func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b fi
 		return time.Duration(b.Cost) >= patience*finalCost || ran >= triesPerFailure*(2+counted)
 	})
 	if err == nil && before.Origin != "" && b.Obstacle == "" {
-		b.Origin = origins[tally.OfBaseAtLast(b.Base, b.Own)]
+		b.Origin = origins[tally.OfBase(b.Base, b.Own, true)]
 	}
 	return b, err
 }

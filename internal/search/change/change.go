@@ -23,8 +23,6 @@ type tries struct {
 	failure finding.Failure
 	// anywhere means that threads are held anywhere, in place of the test's named functions.
 	anywhere bool
-	// needsWork means that a pass counts only if the build did the work in which the bug lay.
-	needsWork bool
 }
 
 // newTries returns those of a failure, given its test with the faults as a plan.
@@ -67,12 +65,4 @@ func (t *tries) Timing(n int, other bool) (history.Test, error) {
 		test.Seed = runspec.BootSeed(test.Seed + int64(n))
 	}
 	return test, err
-}
-
-// Missed implements [fix.Subject].
-func (t *tries) Missed(run *history.Run) func() []string {
-	if t.needsWork && !t.anywhere {
-		return t.Subject.Missed(run)
-	}
-	return func() []string { return nil }
 }

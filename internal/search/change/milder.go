@@ -42,12 +42,10 @@ func withoutHarmToFiles(t history.Test) (_ history.Test, differs bool) {
 // plain returns a test without holds, with the store's default settings, and with small values.
 func (b Builds) plain(t history.Test) history.Test {
 	w, _ := runspec.FindWorkload(t.Workload) // it has run
-	options := make(map[string]string)
-	maps.Copy(options, without(t.Options, append([]string{workloads.MixOption}, b.Varied...)))
+	t.Holds, t.Options = []string{history.NoHolds}, without(t.Options, append([]string{workloads.MixOption}, b.Varied...))
 	if slices.ContainsFunc(w.Options, func(o history.Option) bool { return o.Name == workloads.LargestOption }) {
-		options[workloads.LargestOption] = workloads.SmallValues
+		t.Options[workloads.LargestOption] = workloads.SmallValues
 	}
-	t.Holds, t.Options = []string{history.NoHolds}, options
 	return t
 }
 

@@ -1,7 +1,6 @@
 package change
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/search/fix"
 	"rift/internal/search/ledger"
@@ -46,8 +44,8 @@ func Measure(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Fai
 	if err != nil {
 		return r, err
 	}
-	m, err := fix.Measure(ctx, p, run, t, &own, limit, func(rate tally.Tally) bool { return rate.Failed >= enough || budget > 0 && p.Spent() >= budget })
-	if r.Rate, r.Bug = m.Rate, m.Bug; err == nil {
+	r.Rate, r.Bug, err = fix.Measure(ctx, p, run, t, &own, limit, func(rate tally.Tally) bool { return rate.Failed >= enough || budget > 0 && p.Spent() >= budget })
+	if err == nil {
 		_ = history.WriteJSON(filepath.Join(run.Dir, reproducerFile), r) // it only saves time
 	}
 	return r, err
@@ -57,7 +55,7 @@ func Measure(ctx context.Context, p *trial.Pool, run *history.Run, f finding.Fai
 type Standard struct {
 	rule      tally.Rule
 	tries     int  // at most
-	needsWork bool // see tries
+	needsWork bool // a pass counts only if the build did the work in which the bug lay
 }
 
 // The standards for an open finding, for one that was fixed, and for a commit of a bisection. A
@@ -68,39 +66,30 @@ var (
 	Bisecting = Standard{rule: tally.ByOdds(500, 1000), tries: 1200} // enough for one failure in 120
 )
 
-// A Result says whether a build has a failure.
-type Result struct {
-	Verdict checker.Verdict // invalid if it has, and valid if it has not
-	Reason  string
-	// Failing is a test in which the build has that failure, or else another violation. It may be
-	// nil.
-	Failing *history.Test
-}
-
 // Check runs a reproducer on a build, with its own seed and then with other timing.
-func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Build, need Standard) (Result, error) {
+func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Build, need Standard) (fix.Result, error) {
 	const rarerAnywhere, few = 4, 6
 	t, err := newTries(p, r.Test, r.Failure, r.Failure.Want())
 	if err != nil {
-		return Result{}, err
+		return fix.Result{}, err
 	}
-	if t.needsWork = need.needsWork; r.Rate.Failed == 0 { // no number of passes would prove anything
+	if r.Rate.Failed == 0 { // no number of passes would prove anything
 		need.tries = few / 2
 	}
-	e := &fix.Experiment{Subject: t, Pool: p, Build: &b, Earlier: fix.Counts{OfControl: r.Rate}}
+	e := &fix.Experiment{Subject: t, Pool: p, Build: &b, Earlier: fix.Counts{OfControl: r.Rate}, AnyPass: !need.needsWork}
 	e.OtherCause = func(ctx context.Context, test history.Test) bool { return t.hasOtherCause(ctx, p, test, b) }
 	switch _, result, err := e.TrySeed(ctx, r.Test); {
 	case result == tally.Failed: // a pass would not count, since any change may spoil the seed
 		e.Earlier.OfBuild.Add(result)
 	case err != nil && (ctx.Err() != nil || !r.Test.NamesHolds()): // or the build may lack that place
-		return Result{}, err
+		return fix.Result{}, err
 	}
 	if r.Bug != nil && need.rule(e.Earlier.OfBuild, r.Rate) == tally.Undecided {
 		if err = json.Unmarshal(r.Bug, t.Bug()); err == nil {
 			_, err = t.Around(ctx, &b, nil) // it looks at how the build uses its files
 		}
 		if err != nil {
-			return Result{}, err
+			return fix.Result{}, err
 		}
 	}
 	done := func() bool {
@@ -108,31 +97,31 @@ func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Buil
 		return need.rule(e.OfBuild, e.OfControl) != tally.Undecided || e.OfBuild.Skipped >= few+2*e.OfBuild.Tries
 	}
 	if err = e.Run(ctx, need.tries, done); err != nil && ctx.Err() == nil && t.held() != nil { // the build may lack the function
-		t.anywhere, e.Earlier.OfControl.Tries = true, rarerAnywhere*(r.Rate.Tries+2)
+		t.anywhere, e.AnyPass, e.Earlier.OfControl.Tries = true, true, rarerAnywhere*(r.Rate.Tries+2)
 		err = e.Run(ctx, need.tries, done)
 	}
-	result := Result{Failing: cmp.Or(e.Example(tally.Failed), e.Example(tally.Hidden))}
-	result.Verdict, result.Reason = verdictOf(e, r.Rate, need.rule(e.OfBuild, e.OfControl))
+	result := fix.Result{Failing: e.Failing()}
+	result.Outcome, result.Reason = outcomeOf(e, r.Rate, need.rule(e.OfBuild, e.OfControl))
 	return result, err
 }
 
-// verdictOf words the answer of a check. before is the rate of the build that had the failure.
-func verdictOf(e *fix.Experiment, before tally.Tally, answer tally.Answer) (checker.Verdict, string) {
+// outcomeOf words the answer of a check. before is the rate of the build that had the failure.
+func outcomeOf(e *fix.Experiment, before tally.Tally, answer tally.Answer) (fix.Outcome, string) {
 	rates := fmt.Sprintf("This build fails %d of %d tries; the one with the bug failed %d of %d.", e.OfBuild.Failed, e.OfBuild.Tries, before.Failed, before.Tries)
 	if before.Tries == 0 {
 		rates = fmt.Sprintf("This build fails %d of %d tries, but it is not known how often the earlier one failed.", e.OfBuild.Failed, e.OfBuild.Tries)
 	}
 	switch {
 	case answer == tally.Present:
-		return checker.Invalid, rates
+		return fix.NotFixed, rates
 	case e.Example(tally.Unreadable) != nil:
-		return checker.Unknown, "This build's final reads fail, so it may have lost that data."
+		return fix.Unknown, "This build's final reads fail, so it may have lost that data."
 	case answer == tally.Absent:
-		return checker.Valid, rates
+		return fix.Fixed, rates
 	case answer == tally.Rarer:
-		return checker.Unknown, rates + " It may have a rarer form of the bug, or another with the same symptom."
+		return fix.Unknown, rates + " It may have a rarer form of the bug, or another with the same symptom."
 	case e.OfBuild.Skipped > e.OfBuild.Tries:
-		return checker.Unknown, e.WhySkipped("this build")
+		return fix.Unknown, e.WhySkipped("this build")
 	}
-	return checker.Unknown, rates
+	return fix.Unknown, rates
 }

@@ -78,15 +78,12 @@ func (c *comparison) short(t history.Test) history.Test {
 }
 
 // suspectsOf returns the functions to probe for a run's race, with the likeliest ones several
-// times. The base's run, which may be nil, must have had holds in them too.
+// times. The base's run must have had holds in them too.
 //
 // Any one hold may have caused the failure. But a race in code that many threads run is seldom
 // rare, and holds there stall the store. So functions are ranked by their holds per thread, after
 // those of the base's known races.
 func suspectsOf(run, ofBase *history.Run, races []string) (suspects []string) {
-	if ofBase == nil {
-		return nil
-	}
 	holds, threads := make(map[string]float64), make(map[string][]int)
 	for _, h := range run.Holds {
 		name := replay.HeldFunction(h.Place)

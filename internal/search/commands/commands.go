@@ -140,7 +140,7 @@ func (c *Subject) Sources() (all []soak.Source) {
 	}
 	for _, p := range c.Programs {
 		if p.Test != nil {
-			all = append(all, soak.Source{Name: p.Name, Weight: 1, Opening: 1, Next: func(number int) (soak.Run, error) {
+			all = append(all, soak.Source{Name: p.Name, Share: 1, Opening: c.record.Turns[p.Name] == 0, Next: func(number int) (soak.Run, error) {
 				return c.run(p, number, c.record.Turns[p.Name]), nil
 			}})
 		}

@@ -58,12 +58,12 @@ func Confirm(ctx context.Context, p *trial.Pool, c Comparison) (checker.Verdict,
 			err = t.compare(ctx, own.Run, c.Tries)
 		}
 	}
-	if err == nil && own.Run != nil && c.Old != nil && !t.violated() && t.controls == 0 {
+	if err == nil && own.Run != nil && c.Old != nil && t.Failing() == nil && t.controls == 0 {
 		err = t.checkOld(ctx)
 	}
 	if ctx.Err() != nil {
 		t.spared = "The test was interrupted."
-	} else if err != nil && !t.violated() {
+	} else if err != nil && t.Failing() == nil {
 		return checker.Unknown, err
 	}
 	result := t.result(ctx, 0)
@@ -131,7 +131,7 @@ func (t *test) compare(ctx context.Context, own *history.Run, asked int) error {
 			return false
 		case t.stuck(t.controls >= settled || noProof):
 			return true
-		case t.violated():
+		case t.Failing() != nil:
 			return t.OfControl.Failed >= tally.Proof || noProof && ran >= alike
 		}
 		return t.OfBuild.Passed() >= passes && t.OfControl.Failed >= oldFailures || noProof && ran >= passes
@@ -144,7 +144,7 @@ func (c *Comparison) print(t *test, result Result) {
 	suggest := func(label string, args ...string) {
 		_ = terminal.PrintCommand(p.Out, label, shell.Rift(args...)) // like the other lines
 	}
-	if t.around > 0 && !t.violated() && t.Example(tally.Unreadable) == nil && !t.exhausted {
+	if t.around > 0 && t.Failing() == nil && t.Example(tally.Unreadable) == nil && !t.exhausted {
 		line := fmt.Sprintf("with other faults around the run's: The violation does not occur in %s", tries(t.around))
 		if t.untried > 0 {
 			line += fmt.Sprintf("; the limit left out at least %d more", t.untried)

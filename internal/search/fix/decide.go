@@ -18,11 +18,6 @@ const (
 	giveUpShare = 3
 )
 
-// violated reports whether the new build has had any violation.
-func (t *test) violated() bool {
-	return t.Example(tally.Failed) != nil || t.Example(tally.Hidden) != nil
-}
-
 // stuck reports whether so many tries have ended alike, without a pass, that more would too. A need
 // that they have all missed may still be dropped, unless it is final.
 func (t *test) stuck(final bool) bool {

@@ -23,6 +23,7 @@ type Experiment struct {
 	Build, Control *trial.Build
 	// OtherCause, if not nil, reports whether another bug has made the build fail a test.
 	OtherCause func(context.Context, history.Test) bool
+	AnyPass    bool // a pass counts even if the build has missed what the failure needs
 	// Earlier has the counts to continue from, or a measurement of the control.
 	Earlier Counts
 	Counts  // so far, including those
@@ -182,11 +183,17 @@ func (e *Experiment) Example(r tally.Result) *history.Test {
 	return nil
 }
 
+// Failing returns the first test in which the build had the failure, or else another violation. It
+// returns nil if there is none.
+func (e *Experiment) Failing() *history.Test {
+	return cmp.Or(e.Example(tally.Failed), e.Example(tally.Hidden))
+}
+
 // recount sums up all tries anew, since each failure of the control may show that it needs less.
 func (e *Experiment) recount() {
 	c, misses := e.Earlier, make(map[string]int)
 	for _, one := range e.tries {
-		if unmet := one.missed(); one.result == tally.Passed && len(unmet) > 0 {
+		if unmet := one.missed(); one.result == tally.Passed && len(unmet) > 0 && !e.AnyPass {
 			one.result = tally.Untested
 			for _, need := range unmet {
 				if misses[need]++; misses[need] > c.misses {

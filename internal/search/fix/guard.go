@@ -9,15 +9,10 @@ import (
 	"rift/internal/search/trial"
 )
 
-// A Measurement says how often a build has a failure with other timing, and what that needs.
-type Measurement struct {
-	Rate tally.Tally     `json:"rate,omitzero"`
-	Bug  json.RawMessage `json:"bug,omitempty"` // see [Subject]
-}
-
 // Measure tries the build that a simulated run tested, up to limit times or until its rate is
-// enough. If that build is nil, the result has only what the run itself shows.
-func Measure(ctx context.Context, p *trial.Pool, run *history.Run, s Subject, own *trial.Build, limit int, enough func(tally.Tally) bool) (Measurement, error) {
+// enough. It returns that rate, and the subject's Bug. If that build is nil, the Bug has only what
+// the run itself shows.
+func Measure(ctx context.Context, p *trial.Pool, run *history.Run, s Subject, own *trial.Build, limit int, enough func(tally.Tally) bool) (tally.Tally, json.RawMessage, error) {
 	e := Experiment{Subject: s, Pool: p, Control: own}
 	err := s.Study(ctx, run, own)
 	if err == nil && own != nil {
@@ -26,12 +21,8 @@ func Measure(ctx context.Context, p *trial.Pool, run *history.Run, s Subject, ow
 			return enough(e.OfControl)
 		})
 	}
-	return e.measurement(), err
-}
-
-func (e *Experiment) measurement() Measurement {
-	bug, _ := json.Marshal(e.Bug()) // it has only plain values
-	return Measurement{e.OfControl, bug}
+	bug, _ := json.Marshal(s.Bug()) // it has only plain values
+	return e.OfControl, bug, err
 }
 
 // A Guard is a simulated test that fails if a fixed bug comes back.
@@ -51,10 +42,10 @@ func (g Guard) Check(ctx context.Context, p *trial.Pool, b *trial.Build) (Result
 	if err := json.Unmarshal(g.Bug, t.Bug()); err != nil && g.Bug != nil {
 		return Result{}, err
 	}
-	done := func() bool { return t.violated() || t.OfBuild.Passed() >= wanted || t.stuck(true) }
+	done := func() bool { return t.Failing() != nil || t.OfBuild.Passed() >= wanted || t.stuck(true) }
 	own, result, err := t.TrySeed(ctx, g.Test)
 	switch {
-	case err != nil, t.violated(), result == tally.Unreadable:
+	case err != nil, t.Failing() != nil, result == tally.Unreadable:
 	case g.Tries > 0:
 		err = t.run(ctx, own.Run, spare*wanted, done)
 	case result == tally.Passed:

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 
 	"rift/harness/history"
-	"rift/internal/base/build"
 )
 
 // recordFile is the file in a run directory that holds its [Record].
@@ -15,8 +14,6 @@ const recordFile = "fix.json"
 
 // A Record is what the latest test of a fix has found out about a run.
 type Record struct {
-	Version string      `json:"version"` // of Rift
-	Old     Measurement `json:"old,omitzero"`
 	// Result is that of the new build. The fields after it describe that build.
 	Result Result `json:"result,omitzero"`
 	// SystemFile is its system file, unless that was the run's own.
@@ -25,18 +22,17 @@ type Record struct {
 	Exec *history.Exec `json:"exec,omitempty"`
 }
 
-// ReadRecord reads the record in a run directory.
-func ReadRecord(dir string) (r Record, err error) {
-	b, err := os.ReadFile(filepath.Join(dir, recordFile))
-	if err == nil {
-		err = json.Unmarshal(b, &r)
+// ReadRecord returns the record in a run directory. Most runs have none, and it is then zero.
+func ReadRecord(dir string) (r Record) {
+	if b, err := os.ReadFile(filepath.Join(dir, recordFile)); err != nil || json.Unmarshal(b, &r) != nil {
+		return Record{}
 	}
-	return r, err
+	return r
 }
 
 // save writes the record of a test. own is the new build's run with the same seed, or nil.
 func (c *Comparison) save(t *test, result Result, own *history.Run) {
-	r := Record{Version: build.Version(), Old: t.measurement(), Result: result}
+	r := Record{Result: result}
 	if c.New.SystemFile != c.Run.Test.SystemFile {
 		r.SystemFile, _ = filepath.Abs(c.New.SystemFile) // it has just been read
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"rift/checker"
+	"rift/harness/history"
 	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 )
@@ -45,11 +46,13 @@ type Result struct {
 	// It may be empty. Report is that run's.
 	Dir    string         `json:"dir,omitempty"`
 	Report checker.Report `json:"-"`
+	// Failing is a test in which the build has that violation, or nil.
+	Failing *history.Test `json:"-"`
 }
 
 // result returns the result of the test, and saves the run that shows it; see [test.decide].
 func (t *test) result(ctx context.Context, wanted int) Result {
-	r := Result{Old: t.OfControl, New: t.OfBuild}
+	r := Result{Old: t.OfControl, New: t.OfBuild, Failing: t.Failing()}
 	if r.Outcome, r.Reason = t.decide(wanted); r.Outcome == Fixed && t.Limits().Caveat != "" {
 		r.Reason += " " + t.Limits().Caveat
 	}

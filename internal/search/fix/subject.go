@@ -50,8 +50,8 @@ type Variations interface {
 // A Variation is one of the [Variations].
 type Variation struct {
 	Test  history.Test
-	What  string // how it differs: `with the kill fault before renaming "a"`
-	Learn func(trial.Outcome, tally.Result)
+	What  string                            // how it differs: `with the kill fault before renaming "a"`
+	Learn func(trial.Outcome, tally.Result) // may be nil
 }
 
 // tryAround runs the new build with the faults around those of the bug, until it has a violation.
@@ -63,7 +63,7 @@ func (t *test) tryAround(ctx context.Context, all Variations, tries int) error {
 	}
 	for tried := 0; t.around > 0 || tried < alike; {
 		var some []Variation
-		for len(some) < min(t.Pool.Jobs, limit-tried) && !t.violated() {
+		for len(some) < min(t.Pool.Jobs, limit-tried) && t.Failing() == nil {
 			v, ok := all.Next()
 			if !ok {
 				break
@@ -78,12 +78,14 @@ func (t *test) tryAround(ctx context.Context, all Variations, tries int) error {
 		if err := t.runAll(ctx, t.Build, made); err != nil {
 			return err
 		}
-		for i := 0; i < len(made) && !t.violated(); i, tried = i+1, tried+1 {
+		for i := 0; i < len(made) && t.Failing() == nil; i, tried = i+1, tried+1 {
 			result := t.judge(ctx, made[i]).result
 			if result == tally.Passed || result == tally.Untested { // the fix may be to refuse what the fault hits
 				result, t.around = tally.Passed, t.around+1
 			}
-			some[i].Learn(made[i].Outcome, result)
+			if some[i].Learn != nil {
+				some[i].Learn(made[i].Outcome, result)
+			}
 		}
 	}
 	t.untried, t.spared = all.Left()

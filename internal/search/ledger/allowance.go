@@ -27,11 +27,14 @@ func costs(s *Soak) (retried, searched history.Duration) {
 	return retried, searched + searched/history.Duration(max(1, len(s.Runs)))*history.Duration(s.Omitted.Counts.Ended())
 }
 
-// IsYoung reports whether a soak is still in its first ten minutes.
-func IsYoung(s *Soak) bool {
+// Searched returns the cost of all of a soak's runs.
+func Searched(s *Soak) time.Duration {
 	retried, searched := costs(s)
-	return retried+searched+s.Shrinking < youth
+	return time.Duration(retried + searched)
 }
+
+// IsYoung reports whether a soak is still in its first ten minutes.
+func IsYoung(s *Soak) bool { return history.Duration(Searched(s))+s.Shrinking < youth }
 
 // Allowance returns what a soak may still spend on retries and shrinking, unless its exit code
 // depends on them. It is unlimited once the soak is no longer young.
@@ -44,9 +47,9 @@ func Allowance(s *Soak) time.Duration {
 }
 
 // AffordsRetry reports whether a retry with some cost is within the [Allowance]. Retries leave half
-// of it to shrinking, which needs more at once.
+// of it to shrinking, which needs more at once, and never cost more than all other runs.
 func AffordsRetry(s *Soak, cost history.Duration) bool {
-	retried, _ := costs(s)
+	retried, searched := costs(s)
 	left := history.Duration(Allowance(s))
-	return cost <= left && retried-s.Shrinking <= left
+	return cost <= left && retried-s.Shrinking <= left && retried < searched
 }

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -79,9 +80,6 @@ func (s *Soak) whyUndecided() string {
 	if !ok {
 		return ""
 	}
-	name := g.Example.Symptom.String()
-	if g.ID != "" {
-		name = g.ID
-	}
+	name := cmp.Or(g.ID, g.Example.Symptom.String())
 	return fmt.Sprintf("It is not clear whether the change has caused the failure of run %d. %s If it is an old bug, add this line to a file for --known: %s", g.example, g.Example.Baseline, name)
 }

@@ -121,19 +121,10 @@ func Unsettled(s *Soak) []int {
 // NextToSettle returns the runs that those excuses need next. Each gets a retry, and of those that
 // are alike, one at a time gets a whole experiment.
 func NextToSettle(s *Soak) (next []Retry) {
-	type question struct {
-		harm    string
-		classes faultclass.Set
-	}
-	tries := make(map[question]int)
+	had := make(questions)
 	for _, e := range s.unsettled() {
-		q := question{e.harm, e.classes}
-		retry, open := e.next()
-		if open && !e.isBusy() && (e.retries.Passed() == 0 || tries[q] < maxExperiments) {
+		if retry, ok := had.next(e.experiment, true, e.harm, e.classes); ok {
 			next = append(next, retry)
-		}
-		if tries[q]++; open || e.isBusy() {
-			tries[q] = maxExperiments
 		}
 	}
 	return next

@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"fmt"
+
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/search/ledger/finding"
@@ -95,11 +97,21 @@ func (e experiment) next() (Retry, bool) {
 	return e.retry, true
 }
 
-// isBusy reports whether a run is in progress, whose result decides the next.
-func (e experiment) isBusy() bool { return e.retries.running+e.controls.running > 0 }
+// questions counts the experiments on each question. One runs at a time, and a few are enough.
+type questions map[string]int
 
-// maxExperiments is on how many runs one question is tested.
-const maxExperiments = 4
+// next returns the next run of an experiment, if it is its turn at a question. It has none while a
+// run is in progress, whose result decides the next. With always, its first needs no turn.
+func (had questions) next(e experiment, always bool, question ...any) (_ Retry, ok bool) {
+	const enough = 4
+	q, busy := fmt.Sprintln(question...), e.retries.running+e.controls.running > 0
+	retry, open := e.next()
+	ok = open && !busy && (had[q] < enough || always && e.retries.Passed() == 0)
+	if had[q]++; open || busy {
+		had[q] = enough
+	}
+	return retry, ok
+}
 
 // failureOf returns the failure of a case.
 func failureOf(s *Soak, c guarantee.Case) finding.Failure {
@@ -109,23 +121,13 @@ func failureOf(s *Soak, c guarantee.Case) finding.Failure {
 // NextToClear returns the runs that may show that a violation needs more than some milder class,
 // whose cell cannot hold until then.
 func NextToClear(s *Soak) (next []Retry) {
-	type question struct {
-		guarantee guarantee.Name
-		symptom   string
-		class     faultclass.Class
-	}
-	all, tries := repeatsOf(s), make(map[question]int)
+	all, had := repeatsOf(s), make(questions)
 	for _, c := range Cases(s) {
-		q := question{c.Guarantee, c.Symptom, c.Class()}
-		if len(c.Suspects) == 0 || c.Excused() || c.Tentative || c.Misbehaviour || c.Faults.Class() != c.Class() || RunOf(s, c.Run).Retry.Control || tries[q] >= maxExperiments {
+		if len(c.Suspects) == 0 || c.Excused() || c.Tentative || c.Misbehaviour || c.Faults.Class() != c.Class() || RunOf(s, c.Run).Retry.Control {
 			continue
 		}
 		e := all.experiment(Retry{Run: c.Run, Faults: c.Faults.Only(c.Suspects[len(c.Suspects)-1])}, failureOf(s, c))
-		retry, open := e.next()
-		if tries[q]++; open || e.isBusy() {
-			tries[q] = maxExperiments
-		}
-		if open && !e.isBusy() {
+		if retry, ok := had.next(e, false, c.Guarantee, c.Symptom, c.Class()); ok {
 			next = append(next, retry)
 		}
 	}

@@ -149,7 +149,7 @@ func (a *adoption) confirm(ctx context.Context, c *Case) error {
 func (a *adoption) system() (file string, mended bool, err error) {
 	t := a.run.Test
 	mended = a.Mended || t.Engine == history.Native && len(t.Bugs) == 0 && runspec.EditedProgram(a.run) != ""
-	record, _ := fix.ReadRecord(a.run.Dir) // most runs have none
+	record := fix.ReadRecord(a.run.Dir)
 	if t.Exec != nil && record.Result.Outcome == fix.Fixed {
 		a.fixed, mended = record.Exec, true
 	}
@@ -196,13 +196,13 @@ func (a *adoption) guard(ctx context.Context, file string, wanted []finding.Want
 	} else {
 		old = new(trial.BuildOf(s))
 	}
-	m, err := fix.Measure(ctx, p, run, s, old, s.Limits().Tries/3, func(rate tally.Tally) bool { return rate.Failed >= tally.Proof })
+	rate, bug, err := fix.Measure(ctx, p, run, s, old, s.Limits().Tries/3, func(rate tally.Tally) bool { return rate.Failed >= tally.Proof })
 	if err != nil {
 		return c, err
 	}
-	c = Case{Doc: "Fixed: " + prose.Lead(a.report.Reason), Test: plain(s.Renew(t)), Fixed: wanted, Tries: maxTries, Bug: m.Bug}
+	c = Case{Doc: "Fixed: " + prose.Lead(a.report.Reason), Test: plain(s.Renew(t)), Fixed: wanted, Tries: maxTries, Bug: bug}
 	c.Test.SystemFile = file
-	if rate := m.Rate; rate.Failed > 0 {
+	if rate.Failed > 0 {
 		c.Tries = min(max(shrink.CleanRuns(rate.Failed, rate.Tries), minTries), maxTries)
 		fmt.Fprintf(p.Out, "the old build fails %d of %d tries with other timing, so the case has %d\n", rate.Failed, rate.Tries, c.Tries)
 	} else if rate.Tries > 0 {
@@ -240,24 +240,13 @@ func (a *adoption) print(c Case, path string) {
 		fmt.Fprintln(out, "The case expects this violation. Once it is fixed, adopt the run again with --force.")
 	}
 	command := shell.Rift("regress", path)
-	if a.hasOtherProgram() {
+	if a.Program != "" && (c.Test.SystemFile != "" || c.Test.Exec != nil) {
 		command = shell.Rift("regress", path, "--bin", a.Program)
 	} else if a.Into == Dir {
 		command = fmt.Sprintf("go test ./cmd/rift -run 'Regressions/%s'", a.Name)
 	}
 	fmt.Fprintln(out, "To run it:")
 	_ = terminal.PrintCommand(out, "  ", command)
-}
-
-// hasOtherProgram reports whether the case was checked with a program that its system file may not
-// name.
-func (a *adoption) hasOtherProgram() bool {
-	if a.Program == "" || a.run.Test.SystemFile == "" && a.run.Test.Exec == nil {
-		return false
-	}
-	path, _ := filepath.Abs(a.Program) // it has just run
-	own := runspec.NodeProgram(a.run)
-	return a.alone || a.run.Test.Program != nil || own == nil || own.Path != path
 }
 
 // copySystem replaces a directory with the saved system of a run, and returns its system file.
@@ -284,7 +273,7 @@ func (o AdoptOptions) forTest(t history.Test) AdoptOptions {
 	if o.Into = cmp.Or(o.Into, Dir); o.Into == Dir && !InCheckout() && t.Engine == history.Native {
 		o.Into = userDir
 	}
-	o.Name = cmp.Or(o.Name, defaultName(t))
+	o.Name = cmp.Or(o.Name, fmt.Sprintf("%s-%d", cmp.Or(strings.Join(t.Bugs, "-"), t.Workload), t.Seed))
 	return o
 }
 
@@ -298,11 +287,6 @@ func (o AdoptOptions) path() (string, error) {
 		return "", usage.Errorf("--as: %s already exists; choose another name, or use --force to replace it", path)
 	}
 	return path, nil
-}
-
-// defaultName names a case by its bugs, or else by its workload.
-func defaultName(t history.Test) string {
-	return fmt.Sprintf("%s-%d", cmp.Or(strings.Join(t.Bugs, "-"), t.Workload), t.Seed)
 }
 
 // plain returns a test without the details of one particular run.

@@ -35,7 +35,7 @@ func TestDefaultName(t *testing.T) {
 		"lost-ack-7":             {Workload: "set", Seed: 7, Bugs: []string{"lost-ack"}},
 		"lost-ack-forget-vote-7": {Workload: "set", Seed: 7, Bugs: []string{"lost-ack", "forget-vote"}},
 	} {
-		if got := defaultName(test); got != want {
+		if got := (AdoptOptions{}).forTest(test).Name; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"rift/harness/history"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
@@ -19,8 +18,8 @@ import (
 // The soak of a change tries each failure on the base build, which usually takes one run. If that
 // decides nothing, it shrinks the failure, and compares the builds on the result.
 
-// Failures that look like an old bug get at most this share of the cost while the search lasts. The
-// others wait for its end.
+// While the search lasts, failures that seldom recur or look like an old bug are compared only
+// within this share of the cost.
 const oldShare = 1.0 / 3
 
 // blamed reports whether the change has been shown to cause a failure. The soak then ends.
@@ -75,7 +74,7 @@ func (s *Soak) urgency(p ledger.Place) float64 {
 		return 3 + lead
 	case b.Origin == "" && (!s.wanted() || !s.looksOld(p) || ledger.ComparedShare(s.Record) < oldShare):
 		return 3
-	case !s.wanted() || lead > 0 && !s.looksOld(p):
+	case !s.wanted() || lead > 0 && !s.looksOld(p) && ledger.ComparedShare(s.Record) < oldShare:
 		return 1 + lead
 	}
 	return 0
@@ -110,21 +109,13 @@ func (s *Soak) compareJob(p ledger.Place) job {
 				})
 			}
 			if !run.Milder() && (!s.looksOld(p) || s.wanted() && ledger.ComparedShare(s.Record) < oldShare) {
-				s.addMilder(p.Run, milder)
+				for _, t := range milder {
+					s.queue(t, fmt.Sprint("milder form of run ", p.Run), Recheck{})
+				}
 			}
 			return record(result)
 		}
 	}}
-}
-
-// addMilder queues the milder forms of a run that the base fails too, as far as they are valid.
-func (s *Soak) addMilder(of int, tests []history.Test) {
-	for _, t := range tests {
-		if run, err := s.plan.RunOf(t); err == nil {
-			run.Source, run.Style = ledger.RecheckSource, fmt.Sprint("milder form of run ", of)
-			s.plan.First = append(s.plan.First, *run)
-		}
-	}
 }
 
 // release notes that no job works on a run any longer.

@@ -13,6 +13,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/finding"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
 )
@@ -85,7 +86,9 @@ func (s *Soak) nextRun() (job, error) {
 		run.Test.KnownPoints = s.Record.Points
 	}
 	t.Test, t.Repeat = run.Test, trial.Repeat{Always: search && run.Test.Seed%repeatEvery == 1 && (!run.Screen || number <= repeatEvery), IfNew: true, Seen: s.symptoms, Later: run.RepeatsLater}
-	t.Screen = run.Screen && !s.Limits.KeepValid
+	if t.Screen = run.Screen && !s.Limits.KeepValid; !search && s.Record.Flags["give-up"] == "" {
+		t.UsualWork = usualCost(lists.Filter(s.Record.Runs, ledger.Checked))
+	}
 	entry := run.Entry(number)
 	entry.Command, entry.Started, entry.Build = run.Command(inputs), time.Now(), s.Record.Build.Digest
 	s.running++
@@ -99,6 +102,9 @@ func (s *Soak) nextRun() (job, error) {
 			made, err = run.Do(ctx, pool, t)
 		} else if err == nil {
 			made, err = s.Pool.Run(ctx, t)
+		}
+		if err == nil {
+			err = finding.Inherit(made.Run, made.Report, run.Inherits)
 		}
 		return s.finish(ctx, entry, t, made, err)
 	}}, s.ledger.Append(ledger.Entry{Run: &entry})

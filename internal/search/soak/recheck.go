@@ -13,7 +13,9 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/change"
+	"rift/internal/search/fix"
 	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/finding"
 	"rift/internal/search/trial"
 )
 
@@ -23,8 +25,8 @@ import (
 // A Recheck tests whether the build has a bug that an earlier one had.
 type Recheck struct {
 	ledger.Recheck
-	// Do runs it. If a test has failed, it also returns the run with which the soak repeats that.
-	Do func(context.Context, *trial.Pool) (change.Result, *Run, error)
+	Do      func(context.Context, *trial.Pool) (fix.Result, error)
+	Failure finding.Failure // of an earlier finding, which a run that fails again inherits
 }
 
 // openRechecks records the plan's rechecks, and drops those that were settled before a resume.
@@ -50,16 +52,15 @@ func (s *Soak) nextRecheck() (job, bool) {
 	s.plan.Rechecks = s.plan.Rechecks[1:]
 	done := s.announce("rechecking " + c.Name)
 	return job{purpose: "recheck", of: ledger.Run{Simulated: true, Build: r.Build.Digest}, ends: endIf(c.IsCase), do: func(ctx context.Context, pool *trial.Pool) func() error {
-		result, run, err := c.Do(ctx, pool)
-		if c.Verdict, c.Reason = result.Verdict, result.Reason; err != nil {
+		result, err := c.Do(ctx, pool)
+		if c.Verdict, c.Reason = result.Outcome.Verdict(), result.Reason; err != nil {
 			c.Verdict, c.Reason = checker.Unknown, fmt.Sprintf("Its test could not run: %v.", err)
 		}
 		return func() error {
 			done()
 			r.Rechecks[slices.IndexFunc(r.Rechecks, func(other ledger.Recheck) bool { return other.Name == c.Name })] = c.Recheck
-			if run != nil {
-				run.Source, run.Recheck, run.Style = ledger.RecheckSource, c.Name, "recheck of "+c.Name
-				s.plan.First = append(s.plan.First, *run)
+			if result.Failing != nil {
+				s.queue(*result.Failing, "recheck of "+c.Name, c)
 			}
 			s.Pool.Print(func() {
 				fmt.Fprintf(s.Pool.Out, "recheck  %s %s\n", prose.Mark(c.Verdict), terminal.Escape(c.Name+": "+c.Reason))
@@ -67,6 +68,17 @@ func (s *Soak) nextRecheck() (job, bool) {
 			return nil
 		}
 	}}, true
+}
+
+// queue makes a test one of the next runs, if it is valid. It may be that of a recheck.
+func (s *Soak) queue(t history.Test, style string, c Recheck) {
+	run, err := s.plan.RunOf(t)
+	if run.Source, run.Recheck, run.Style = ledger.RecheckSource, c.Name, style; c.Verdict == checker.Invalid {
+		run.Inherits = c.Failure
+	}
+	if err == nil {
+		s.plan.First = append(s.plan.First, run)
+	}
 }
 
 // addReproducers gives each finding of the simulated soak in dir the reproducer of its example.
@@ -104,10 +116,7 @@ func (s *Soak) nextMeasurement() (job, bool) {
 		return job{}, false
 	}
 	s.measured = append(s.measured, g.Dir)
-	budget := leastBudget
-	for _, run := range r.Runs {
-		budget += costOf(run) / knownShare
-	}
+	budget := leastBudget + ledger.Searched(r)/knownShare
 	done := s.announce("measuring how often " + g.ID + " shows")
 	return job{purpose: "measurement", of: ledger.Example(r, g), ends: afterGrace, do: func(ctx context.Context, pool *trial.Pool) func() error {
 		one, err := change.Measure(ctx, pool, salvage(ctx, filepath.Join(s.Dir, g.Dir)).Run, g.Example, s.plan.Builds.Own, min(budget, mostBudget))

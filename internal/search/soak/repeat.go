@@ -39,7 +39,7 @@ func (s *Soak) nextRepeat(shrinks int) (next repeat, ok bool) {
 	at := slices.IndexFunc(s.repeats, func(r repeat) bool { return r.number == shrinks })
 	if at < 0 {
 		repeating := slices.ContainsFunc(s.shrinking, func(one shrinking) bool { return one.repeats }) // it may settle the others
-		if at = slices.IndexFunc(s.repeats, s.isDue); at < 0 || repeating || s.wanted() && Opening(s.Subject.Sources(), s.Record.Runs) {
+		if at = slices.IndexFunc(s.repeats, s.isDue); at < 0 || repeating || s.wanted() && isOpening(s.Subject.Sources()) {
 			return next, false
 		}
 	}

@@ -25,33 +25,40 @@ func lose(run *ledger.Run) {
 	run.Failures = []finding.Failure{{Symptom: finding.Symptom{Violation: history.Violation{Checker: "set", Anomaly: "lost"}}}}
 }
 
-func TestASoakBeginsWithTheOpeningRuns(t *testing.T) {
-	sources := []Source{{Name: "a", Weight: 1, Opening: 1}, {Name: "b", Weight: 100}, {Name: "c", Weight: 1, Opening: 2}}
-	var got []string
-	for _, run := range scheduled(sources, 5, func(*ledger.Run) {}) {
-		got = append(got, run.Source)
-	}
-	if want := []string{"a", "c", "c", "b", "b"}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
+func TestAnUrgentSourceComesFirstAndOneWithoutAShareLast(t *testing.T) {
+	for want, sources := range map[string][]Source{
+		"urgent": {{Name: "large", Share: 100}, {Name: "urgent", Urgent: true}},
+		"small":  {{Name: "none"}, {Name: "small", Share: 1}},
+		"alone":  {{Name: "alone"}},
+	} {
+		if runs := scheduled(sources, 5, func(*ledger.Run) {}); slices.ContainsFunc(runs, func(r ledger.Run) bool { return r.Source != want }) {
+			t.Errorf("not all runs are those of %s: %v", want, runs)
+		}
 	}
 }
 
-func TestTheShareOfASourceFollowsItsYield(t *testing.T) {
+func TestASourcePaysForTheRunsOfItsMembers(t *testing.T) {
+	sources := []Source{{Name: "items", Share: 1, Members: []string{"a", "b"}}, {Name: "other", Share: 1}}
+	if next := schedule(sources, []ledger.Run{{Source: "b", Outcome: ledger.OutcomeValid, Cost: 1e9}}); next.Name != "other" {
+		t.Errorf("the next run is one of %s", next.Name)
+	}
+}
+
+func TestASourceGetsItsShareOfTheCost(t *testing.T) {
 	for name, tt := range map[string]struct {
-		weight   int
+		share    int
 		end      func(*ledger.Run)
 		min, max float64 // its cost, if that of an ordinary source is 1
 	}{
 		"an ordinary one":        {1, func(*ledger.Run) {}, 0.95, 1.05},
-		"twice the weight":       {2, func(*ledger.Run) {}, 1.9, 2.1},
+		"twice the share":        {2, func(*ledger.Run) {}, 1.9, 2.1},
 		"expensive runs":         {1, func(r *ledger.Run) { r.Cost *= 10 }, 0.9, 1.1},
 		"a busy machine":         {1, func(r *ledger.Run) { r.Took = 10 * r.Cost }, 0.95, 1.05},
-		"new behaviours":         {1, func(r *ledger.Run) { r.Discovered = 3 }, 1.5, 4},
-		"the same failure again": {1, lose, 0.2, 0.4},
+		"the same failure again": {1, lose, 0.4, 0.6},
 		"no verdict":             {1, func(r *ledger.Run) { r.Outcome = ledger.OutcomeUnknown }, 0.4, 0.6},
 	} {
 		spent := make(map[string]float64)
-		scheduled([]Source{{Name: "it", Weight: tt.weight}, {Name: "other", Weight: 1}}, 400, func(r *ledger.Run) {
+		scheduled([]Source{{Name: "it", Share: tt.share}, {Name: "other", Share: 1}}, 400, func(r *ledger.Run) {
 			if r.Source == "it" {
 				tt.end(r)
 			}
@@ -64,7 +71,7 @@ func TestTheShareOfASourceFollowsItsYield(t *testing.T) {
 }
 
 func TestRunsInProgressAreCharged(t *testing.T) {
-	sources := []Source{{Name: "a", Weight: 1}, {Name: "b", Weight: 1}}
+	sources := []Source{{Name: "a", Share: 1}, {Name: "b", Share: 1}}
 	if runs := scheduled(sources, 2, func(r *ledger.Run) { r.Outcome, r.Cost = "", 0 }); runs[0].Source == runs[1].Source {
 		t.Errorf("two jobs both begin with %s", runs[0].Source)
 	}

@@ -102,18 +102,13 @@ func costOf(run ledger.Run) time.Duration { return time.Duration(cmp.Or(run.Cost
 // runs, unless other jobs continue with those or the soak is about to end. It also waits until the
 // share for shrinking can pay for it, since it would otherwise take most of a young soak's time.
 func (s *Soak) affords(c candidate) bool {
-	var searched time.Duration
-	for _, run := range s.Record.Runs {
-		searched += costOf(run)
-	}
-	searched += searched / time.Duration(len(s.Record.Runs)) * time.Duration(s.Record.Omitted.Counts.Ended())
-	used := time.Duration(s.Record.Shrinking)
+	searched, used := ledger.Searched(s.Record), time.Duration(s.Record.Shrinking)
 	expected := min(shrinkRuns*costOf(*s.run(c.Run)), minBudget)
 	left, limited := s.timeLeft()
 	meanwhile := expected * time.Duration(s.Pool.Jobs-1) // what the other jobs will have searched
 	allowed := ledger.Allowance(s.Record) >= expected-meanwhile/newShare
 	sources := s.Subject.Sources()
-	opening := Opening(sources, s.Record.Runs)
+	opening := isOpening(sources)
 	switch {
 	case !s.wanted():
 		return c.promise == unexplained && s.blamed() || c.promise >= unfinished && !s.blamed() && used < max(searched/newShare, minBudget)
@@ -121,7 +116,7 @@ func (s *Soak) affords(c candidate) bool {
 		return allowed && !opening && !slices.ContainsFunc(sources, isUrgent) && used < searched/knownShare
 	case limited && left <= min(max(usualShrinkRuns*c.waiting, 2*expected), s.lastShrinkTime()):
 		return true
-	case slices.ContainsFunc(sources, func(from Source) bool { return from.Narrows }): // its result is cheaper to shrink
+	case slices.ContainsFunc(sources, isUrgent): // its result may be cheaper to shrink
 		return false
 	}
 	return allowed && used+expected <= (searched+meanwhile)/newShare && (!opening || s.Pool.Jobs > 1)

@@ -16,7 +16,7 @@ type shrinkingSoak struct {
 	t *testing.T
 }
 
-func newShrinkingSoak(t *testing.T, opening int) shrinkingSoak {
+func newShrinkingSoak(t *testing.T, opening bool) shrinkingSoak {
 	return shrinkingSoak{&Soak{
 		Pool: &trial.Pool{Jobs: 1}, Subject: &standIn{opening: opening},
 		Record: &ledger.Soak{Time: history.Duration(2 * time.Hour)},
@@ -56,7 +56,7 @@ func (s shrinkingSoak) expect(why string, want int, cost time.Duration) {
 }
 
 func TestWhatASoakShrinks(t *testing.T) {
-	s := newShrinkingSoak(t, 0)
+	s := newShrinkingSoak(t, false)
 	s.expect("nothing has failed", 0, 0)
 	s.add("kill")
 	s.expect("the share for shrinking cannot pay for it yet", 0, 0)
@@ -81,7 +81,7 @@ func TestWhatASoakShrinks(t *testing.T) {
 }
 
 func TestAFailureThatDecidesTheExitCodeIsShrunkAfterTheTimeIsUp(t *testing.T) {
-	s := newShrinkingSoak(t, 0)
+	s := newShrinkingSoak(t, false)
 	s.add("kill")
 	s.search(2)
 	s.expect("the first failure is new", 1, time.Hour)
@@ -93,7 +93,7 @@ func TestAFailureThatDecidesTheExitCodeIsShrunkAfterTheTimeIsUp(t *testing.T) {
 }
 
 func TestShrinkingWaitsForTheOpeningUnlessAnotherJobContinuesIt(t *testing.T) {
-	s := newShrinkingSoak(t, 4)
+	s := newShrinkingSoak(t, true)
 	s.add("kill")
 	s.search(2)
 	s.expect("with one job", 0, 0)
@@ -102,7 +102,7 @@ func TestShrinkingWaitsForTheOpeningUnlessAnotherJobContinuesIt(t *testing.T) {
 }
 
 func TestManyJobsPayForShrinkingSooner(t *testing.T) {
-	s := newShrinkingSoak(t, 0)
+	s := newShrinkingSoak(t, false)
 	s.add("kill").Cost = history.Duration(2 * time.Second)
 	s.Pool.Jobs = 2
 	s.expect("with two jobs", 0, 0)
@@ -111,7 +111,7 @@ func TestManyJobsPayForShrinkingSooner(t *testing.T) {
 }
 
 func TestAShortSoakShrinksBeforeItsEnd(t *testing.T) {
-	s := newShrinkingSoak(t, 0)
+	s := newShrinkingSoak(t, false)
 	r := s.add("kill")
 	r.Cost, r.Took = history.Duration(time.Second), history.Duration(time.Second)
 	s.Record.Time, s.Record.Worked = history.Duration(2*time.Minute), history.Duration(time.Minute)
@@ -121,7 +121,7 @@ func TestAShortSoakShrinksBeforeItsEnd(t *testing.T) {
 }
 
 func TestAFindingThatWasNotShrunkInTimeIsTriedAgainLaterAndForLonger(t *testing.T) {
-	s := newShrinkingSoak(t, 0)
+	s := newShrinkingSoak(t, false)
 	s.add("kill").Cost = history.Duration(3 * time.Second)
 	s.Record.Sum()
 	s.Pool.Jobs = 8
@@ -140,7 +140,7 @@ func TestAFindingThatWasNotShrunkInTimeIsTriedAgainLaterAndForLonger(t *testing.
 }
 
 func TestUntestedGuaranteesComeBeforeALongShrinkAtTheEnd(t *testing.T) {
-	s := newShrinkingSoak(t, 2)
+	s := newShrinkingSoak(t, true)
 	s.add("kill")
 	s.Record.Time, s.Record.Worked = history.Duration(10*time.Minute), history.Duration(6*time.Minute)
 	s.Record.Scope = &guarantee.Scope{Kinds: []string{"kill"}, Faults: []guarantee.Kind{{Name: "kill", Class: "crashes"}}, Nodes: 1}

@@ -24,7 +24,7 @@ import (
 // A standIn is a subject whose runs need no worker. Each has its number as its seed.
 type standIn struct {
 	program  string // its only file; may be empty
-	opening  int
+	opening  bool
 	files    int // that each run writes
 	required []string
 	// run returns the name of the test that fails in a run, if any. It may be nil.
@@ -37,7 +37,7 @@ func (s *standIn) Build(context.Context) (files, facts []string) {
 	return strings.Fields(s.program), nil
 }
 
-func (s *standIn) Sources() []Source               { return []Source{{Weight: 1, Opening: s.opening, Next: s.next}} }
+func (s *standIn) Sources() []Source               { return []Source{{Share: 1, Opening: s.opening, Next: s.next}} }
 func (s *standIn) Again(r ledger.Run) (Run, error) { return s.next(r.Number) }
 func (s *standIn) Owed(int) (Run, error)           { return Run{}, ErrNoRun }
 

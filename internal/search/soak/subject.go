@@ -14,6 +14,7 @@ import (
 	"rift/internal/history/faultclass"
 	"rift/internal/search/change"
 	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/finding"
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/shrinker"
 	"rift/internal/search/trial"
@@ -54,7 +55,7 @@ type Plan struct {
 	Builds   *change.Builds
 	Rechecks []Recheck
 	// RunOf returns the run of a recorded test. It is nil if Builds is.
-	RunOf func(history.Test) (*Run, error)
+	RunOf func(history.Test) (Run, error)
 	// Program describes what the nodes run. Project is the directory of its source, or "" for the
 	// current one.
 	Program, Project string
@@ -74,14 +75,14 @@ func AddKinds(scope *guarantee.Scope, names []string) {
 
 // A Source is a sequence of runs. A soak divides its time among the sources of its subject.
 type Source struct {
-	Name    string
-	Weight  int // its share of the time
-	Opening int // how many of its runs the soak begins with
-	// If Members is not nil, its runs name their own sources. It is charged for those listed here.
+	Name string
+	// Share is its part of the time, relative to the others. With 0, it runs only if they cannot.
+	Share int
+	// If Members is not nil, its runs name their own sources, which are listed here.
 	Members []string
-	// Narrows means that its next run helps to shrink a new failure.
-	Narrows bool
-	// Urgent means that its next run comes before all others, even the opening ones.
+	// Opening means that its next run is one that the soak opens with. Shrinking waits for those.
+	Opening bool
+	// Urgent means that its next run comes before all others, and before shrinking.
 	Urgent bool
 	// Next returns its next run, which gets a number in the soak.
 	Next func(number int) (Run, error)
@@ -90,15 +91,16 @@ type Source struct {
 // Run describes a run that has yet to start.
 type Run struct {
 	Test       history.Test
-	Program    string       // --bin
-	Source     string       // see [ledger.Run]
-	Turn       int          // likewise
-	Deployment string       // likewise
-	Style      string       // how its faults were picked; may be empty
-	Faults     []string     // kinds that are planned
-	States     int          // how many crash states it is meant to try
-	Retry      ledger.Retry // zero unless it repeats another run
-	Recheck    string       // see [ledger.Run]
+	Program    string          // --bin
+	Source     string          // see [ledger.Run]
+	Turn       int             // likewise
+	Deployment string          // likewise
+	Style      string          // how its faults were picked; may be empty
+	Faults     []string        // kinds that are planned
+	States     int             // how many crash states it is meant to try
+	Retry      ledger.Retry    // zero unless it repeats another run
+	Recheck    string          // see [ledger.Run]
+	Inherits   finding.Failure // see [finding.Inherit]
 	// Unpromised is recorded before the run begins, since the soak may be killed while it runs.
 	Unpromised faultclass.Set
 	// PicksPoints means that some of its faults pick a crash point while it runs.

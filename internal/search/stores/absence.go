@@ -29,10 +29,18 @@ func (s *Subject) needsAbsence() bool {
 		})
 }
 
+// longAbsence returns the source of that run, if it is due.
+func (s *Subject) longAbsence() soak.Source {
+	if s.needsAbsence() && (s.doubtsFailover || s.record.Counts.Ended() >= runsForFailover) {
+		return s.absence(nil)
+	}
+	return soak.Source{}
+}
+
 // absence returns the source of that run, which also has some other kinds of fault.
 func (s *Subject) absence(others []string) soak.Source {
 	turn := s.record.Turns[absenceSource]
-	return soak.Source{Name: absenceSource, Weight: 2, Urgent: turn == 0, Next: func(number int) (Run, error) {
+	return soak.Source{Name: absenceSource, Urgent: turn == 0, Next: func(number int) (Run, error) {
 		run, err := s.series.absence(number, others)
 		run.Turn = turn
 		return s.boots.share(run), err
@@ -41,17 +49,12 @@ func (s *Subject) absence(others []string) soak.Source {
 
 // absence is like [Series.Basics] for that run.
 func (s Series) absence(n int, others []string) (Run, error) {
-	s, err := s.filled()
+	o, err := s.picker().Absence(others, s.seedOf(n))
 	if err != nil {
 		return Run{}, err
 	}
-	s.Options.Swarm = true
-	o, err := s.Absence(others, s.seedOf(n))
-	if err != nil {
-		return Run{}, err
-	}
-	run, err := s.describe(o)
-	run.Source, run.Style, run.RepeatsLater = absenceSource, absenceSource, run.Test.Engine == history.Native
+	run, err := s.describe(o, absenceSource)
+	run.Source, run.RepeatsLater = absenceSource, run.Test.Engine == history.Native
 	return run, err
 }
 

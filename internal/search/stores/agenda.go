@@ -15,27 +15,20 @@ import (
 	"rift/internal/search/soak"
 	"rift/internal/search/stores/pick"
 	"rift/internal/search/stores/provoke"
-	"rift/internal/search/trial/runspec"
 )
 
 // A soak works through a list of items. It begins with their opening runs, and then gives each item
 // a run before any gets another. Each item is the source of its own runs, so the ledger counts
 // them.
 
-// agenda returns the source for all items.
+// agenda returns the source for all items, or for the runs with the faults that the user has fixed.
 func (s *Subject) agenda() soak.Source {
-	items := s.byPriority()
-	from, repeats := soak.Source{Name: "search", Weight: searchWeight, Members: []string{}}, s.triedAll()
-	for _, it := range items {
-		if repeats || it.Opening == 0 { // the other sources make up for the opening only later
-			from.Members = append(from.Members, it.Name)
-		}
+	if len(s.items) == 0 {
+		return s.sourceOf(withAllFaults("", s.series.Run), !s.series.OnlyStates)
 	}
-	if s.opens(items[0]) {
-		from.Opening = 1
-	}
+	from := soak.Source{Name: "search", Members: lists.Map(s.items, func(it pick.Item) string { return it.Name }), Opening: s.stage() == opening}
 	from.Next = func(int) (run Run, err error) {
-		for _, it := range items {
+		for _, it := range s.byPriority() {
 			if run, err = s.draw(s.sequenceOf(it)); err == nil {
 				return s.boots.share(run), nil
 			}
@@ -51,22 +44,7 @@ func (s *Subject) agenda() soak.Source {
 func (s *Subject) turns(it pick.Item) int { return s.record.Turns[it.Name] + s.unfit[it.Name] }
 
 // opens reports whether an item's next run belongs to the opening.
-func (s *Subject) opens(it pick.Item) bool {
-	failed := func(r ledger.Run) bool { return r.Source == it.Name && r.Outcome == ledger.OutcomeInvalid }
-	return s.isFavoured(it) || s.turns(it) < it.Opening && !(it.OpensAlike() && slices.ContainsFunc(s.record.Runs, failed))
-}
-
-// isFavoured reports whether an item is known to reach changed code, and has yet to run.
-func (s *Subject) isFavoured(it pick.Item) bool {
-	return s.turns(it) == 0 && slices.Contains(s.favoured, it.Name)
-}
-
-// triedAll reports whether each item has had a run.
-func (s *Subject) triedAll() bool { return s.triedItems() == len(s.items) }
-
-func (s *Subject) triedItems() int {
-	return lists.Count(s.items, func(it pick.Item) bool { return s.turns(it) > 0 })
-}
+func (s *Subject) opens(it pick.Item) bool { return s.turns(it) < it.Opening }
 
 // byPriority returns the items in the order of their next runs. Among the untried ones, those that
 // earlier soaks have tried least come first, and the parts of a soak begin with different ones.
@@ -76,7 +54,7 @@ func (s *Subject) byPriority() []pick.Item {
 	for i, it := range s.items {
 		turns, earlier := float64(s.turns(it)), float64(s.memory.Earlier[it.Name])
 		switch {
-		case i == 0 && turns == 0 && it.Opening > 0, s.isFavoured(it): // the first one measures the store
+		case i == 0 && turns == 0 && it.Opening > 0: // the first one measures the store
 			ranks[it.Name] = []float64{-1}
 		case s.opens(it):
 			ranks[it.Name] = []float64{0}
@@ -114,7 +92,7 @@ func (s *Subject) sequenceOf(it pick.Item) sequence {
 		if series.Without = slices.Concat(without, s.ineffective()); n > it.Opening {
 			n += s.memory.Earlier[it.Name]
 		}
-		series.Suspects, series.Workloads = s.suspects(), s.usableWorkloads()
+		series.Workloads = s.usableWorkloads()
 		return series.try(it, n)
 	}}
 }
@@ -123,45 +101,32 @@ func (s *Subject) sequenceOf(it pick.Item) sequence {
 // that rules out an admin operation, one of the next few takes its place.
 func (s Series) try(it pick.Item, n int) (Run, error) {
 	const attempts = 3
-	s, err := s.filled()
-	if err != nil {
-		return Run{}, err
-	}
-	s.Options.Swarm = true
-	r := history.Rand(s.Options.Seed, fmt.Sprintf("soak/%s/%d", it.Name, n))
+	p, r := s.picker(), history.Rand(s.Options.Seed, fmt.Sprintf("soak/%s/%d", it.Name, n))
 	seed := int64(r.Uint32())
 	// With a slow disk or network, the others may not get far enough ahead of an absent node.
 	for it.Work.Activity == provoke.CatchUp && n <= max(1, it.Opening) && !native.Calm(seed, s.Options.Nodes+1) {
 		seed = int64(r.Uint32())
 	}
-	o, err := s.Try(it, uint64(n-1), seed)
+	o, err := p.Try(it, uint64(n-1), seed)
 	for i := 0; i < attempts && errors.Is(err, pick.ErrUnfit); i++ {
-		o, err = s.Try(it, uint64(n+i), seed)
+		o, err = p.Try(it, uint64(n+i), seed)
 	}
 	if err != nil {
 		return Run{}, err
 	}
-	run, err := s.describe(o)
-	run.Style = it.Name
-	return run, err
+	return s.describe(o, it.Name)
 }
 
 // listItems lists the items anew, with all that the soak has learned about its store.
-func (s *Subject) listItems() error {
+func (s *Subject) listItems() {
 	s.series.Learned, s.series.Failover, s.series.Known = s.record.Replication, usualFailover(s.record.Runs), &s.memory.Knowledge
-	series, err := s.series.filled()
-	if err != nil || series.OnlyStates {
-		return err
+	p := s.series.picker()
+	if s.stale, p.Without = false, s.ineffective(); s.series.OnlyStates {
+		return
 	}
-	series.Options.Swarm, series.Without = true, s.ineffective()
-	items, err := series.Items()
-	if system, unknown := runspec.FindSystem(series.Options.System, series.Options.Program); unknown == nil {
-		s.hasStorms = len(items) > 0 && series.HasStorms(system)
+	if items := p.Items(); len(items) > 0 {
+		s.items, s.hasStorms, s.hasChains = items, p.HasStorms(), p.HasChains()
 	}
-	if s.stale = false; len(items) > 0 {
-		s.items = items
-	}
-	return err
 }
 
 // hits returns the Hits and the Unhit of the [guarantee.Scope]. An item is done once its fault has
@@ -183,7 +148,7 @@ func (s *Subject) hits() (done map[string]bool, unhit []string) {
 func usualFailover(runs []ledger.Run) time.Duration {
 	var times []time.Duration
 	for _, r := range runs {
-		if took := cmp.Or(r.Replication.Failover, r.Replication.Eviction); took > 0 && !slices.Contains([]string{pick.Chains.Name, keptSource, pick.Storms.Name}, r.Source) {
+		if took := cmp.Or(r.Replication.Failover, r.Replication.Eviction); took > 0 && r.Source != pick.Chains.Name && r.Source != pick.Storms.Name {
 			times = append(times, time.Duration(took))
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"rift/internal/history/faultclass"
 	"rift/internal/history/replication"
 	"rift/internal/search/ledger"
-	"rift/internal/search/ledger/finding"
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/soak"
 )
@@ -21,14 +20,14 @@ import (
 const watched = "program: /bin/true\nport: 2379\netcd: {}\nvary: {nodes: [1, 3]}\nadmin: {tidy: {post: /tidy}}\n" +
 	"options: {engine: {default: a, vary: [a, b, c]}}\n"
 
-func firstPass(t *testing.T, s *Subject) []Run {
+func eachItem(t *testing.T, s *Subject) []Run {
 	t.Helper()
-	return runsWhile(t, s, func(int) bool { return !s.triedAll() })
+	return runsWhile(t, s, func(int) bool { return s.stage() != repeating })
 }
 
 func TestEachItemAndWorkloadHasARunBeforeAnyIsRepeated(t *testing.T) {
 	s := begun(t, simulatedFile(t, watched), t.TempDir())
-	runs := firstPass(t, s)
+	runs := eachItem(t, s)
 	for _, it := range s.items {
 		if had := s.record.Turns[it.Name]; had != max(1, it.Opening) {
 			t.Errorf("%s has had %d runs", it.Name, had)
@@ -41,11 +40,6 @@ func TestEachItemAndWorkloadHasARunBeforeAnyIsRepeated(t *testing.T) {
 		if r := lists.First(runs, func(r Run) bool { return r.Source == "setting engine="+value }); r.Test.Options["engine"] != value {
 			t.Errorf("the run for engine %s has %v", value, r.Test.Options)
 		}
-	}
-	paired := func(r Run) bool { return strings.Contains(r.Test.Plan, "lane beside") }
-	later := runsWhile(t, s, func(had int) bool { return had < len(runs) })
-	if slices.ContainsFunc(runs, paired) || !slices.ContainsFunc(later, paired) {
-		t.Errorf("%d of the first runs have two kinds of work, and %d of the next", lists.Count(runs, paired), lists.Count(later, paired))
 	}
 }
 
@@ -64,26 +58,13 @@ func TestTheNextSoakRepeatsTheOpeningAndThenContinues(t *testing.T) {
 	}
 }
 
-func TestAFeatureThatFailsIsSeldomOnButItsWorkloadStays(t *testing.T) {
-	need.Full(t)
-	s := begun(t, simulatedFile(t, watched), t.TempDir())
-	s.record.Runs = []ledger.Run{{Outcome: ledger.OutcomeInvalid, Options: map[string]string{"compactions": "on"}, Failures: make([]finding.Failure, 1)}}
-	runs := runsWhile(t, s, func(had int) bool { return had < 150 })
-	count := func(name, value string) int {
-		return lists.Count(runs, func(r Run) bool { return r.Test.Options[name] == value })
-	}
-	if on, off, other := count("compactions", "on"), count("compactions", "off"), count("progress-requests", "on"); on == 0 || off < 3*on || other < 2*on {
-		t.Errorf("it is on in %d runs and off in %d, and another feature is on in %d", on, off, other)
-	}
-}
-
 func TestAFaultThatNeverTakesEffectIsLeftOut(t *testing.T) {
 	need.Full(t)
 	for _, effective := range []bool{false, true} {
 		s := begun(t, simulatedFile(t, replicated), t.TempDir())
 		s.record.Faults = map[string]bool{"disk-full": effective}
 		s.record.Runs = slices.Repeat([]ledger.Run{{Outcome: ledger.OutcomeUnknown, Faults: []string{"disk-full"}}}, maxInVain)
-		if planned := slices.ContainsFunc(firstPass(t, s), func(r Run) bool { return slices.Contains(r.Faults, "disk-full") }); planned != effective {
+		if planned := slices.ContainsFunc(eachItem(t, s), func(r Run) bool { return slices.Contains(r.Faults, "disk-full") }); planned != effective {
 			t.Errorf("it has had an effect: %t; it is planned: %t", effective, planned)
 		}
 	}
@@ -94,7 +75,7 @@ func TestItemsKeepToTheUsersFaults(t *testing.T) {
 	for _, named := range []string{"kill", "partition,pause", "kill:all,delay", "power,tidy"} {
 		series := simulatedFile(t, watched)
 		series.Options.Nemesis = strings.Split(named, ",")
-		for _, run := range firstPass(t, begun(t, series, t.TempDir())) {
+		for _, run := range eachItem(t, begun(t, series, t.TempDir())) {
 			if slices.ContainsFunc(run.Faults, func(kind string) bool { return !strings.Contains(named, kind) }) || strings.Contains(named, ":") && run.Test.Plan != "" {
 				t.Errorf("with --nemesis %s, %s has %v", named, run.Source, run.Faults)
 			}
@@ -147,9 +128,9 @@ func TestASingleNodeAndAnApplicationOpenWithEveryFault(t *testing.T) {
 	for _, file := range []string{"program: /bin/true\nredis: {}\nnodes: 1\nmax-nodes: 1\n", application("1")} {
 		s := simulatedFile(t, file)
 		planned, _ := openingOf(t, s)
-		kinds, err := s.Kinds()
-		if missing := slices.DeleteFunc(kinds, func(kind string) bool { return planned[kind] }); err != nil || len(missing) > 0 {
-			t.Errorf("the opening lacks %v (%v) for\n%s", missing, err, file)
+		kinds := s.picker().Kinds()
+		if missing := slices.DeleteFunc(kinds, func(kind string) bool { return planned[kind] }); len(missing) > 0 {
+			t.Errorf("the opening lacks %v for\n%s", missing, file)
 		}
 	}
 }

@@ -22,15 +22,11 @@ import (
 
 // builds returns those of a prepared series, and the spec of a test on the base, if it has one.
 func (s Series) builds() (b change.Builds, base runspec.Spec, err error) {
-	first, err := s.Run(1)
+	first, err := s.startingRun()
 	if b.Own = (trial.Build{SystemFile: first.Test.SystemFile, Program: s.Options.Program}); err != nil || s.Base == "" {
 		return b, base, err
 	}
-	if first, err = s.startingRun(); err != nil {
-		return b, base, err
-	}
-	own, _ := runspec.FindSystem(s.Options.System, s.Options.Program) // the series is prepared
-	b.Varied = lists.Filter(slices.Collect(maps.Keys(runspec.Options{}.WithExtremes(own, nil, 1).Set)), func(name string) bool { return s.Options.Set[name] == "" })
+	b.Varied = lists.Filter(runspec.Ranged(s.System), func(name string) bool { return s.Options.Set[name] == "" })
 	switch b.Base = new(b.Own); {
 	case slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(s.Base)):
 		other, err := runspec.FindSystem(s.Base, "")
@@ -38,12 +34,12 @@ func (s Series) builds() (b change.Builds, base runspec.Spec, err error) {
 			return b, base, usage.Errorf("--base: %w", err)
 		}
 		*b.Base = trial.Build{SystemFile: s.Base}
-		for name := range runspec.DeclaredOptions(own) {
+		for name := range runspec.DeclaredOptions(s.System) {
 			if runspec.DeclaredOptions(other)[name] == "" {
 				b.Added = append(b.Added, name)
 			}
 		}
-	case runspec.RunsImage(own):
+	case runspec.RunsImage(s.System):
 		b.Base.Image = s.Base
 	default:
 		if info, err := os.Stat(s.Base); err != nil || info.IsDir() {
@@ -64,13 +60,12 @@ func (s Series) CheckBase(ctx context.Context, p *trial.Pool) error {
 	if err != nil {
 		return err
 	}
-	own, _ := runspec.FindSystem(s.Options.System, s.Options.Program) // the series is prepared
 	sameFile := b.Base.SystemFile == b.Own.SystemFile || runspec.SameFile(b.Base.SystemFile, b.Own.SystemFile)
-	mine, other := runspec.NodesRun(own, b.Own.Program), runspec.NodesRun(base.System, b.Base.Program)
+	mine, other := runspec.NodesRun(s.System, b.Own.Program), runspec.NodesRun(base.System, b.Base.Program)
 	itself := usage.Errorf("invalid --base %s: it runs %s, as the build under test does; give the base build its own path or tag", s.Base, other)
 	alike := (runspec.SameFile(mine, other) || mine == other) &&
-		(sameFile || slices.Equal(digests(runspec.FilesOf(own, s.Options)), digests(runspec.FilesOf(base.System, runspec.Options{}))))
-	if alike && (sameFile || !runspec.IsInstalled(own)) {
+		(sameFile || slices.Equal(digests(runspec.FilesOf(s.System, s.Options)), digests(runspec.FilesOf(base.System, runspec.Options{}))))
+	if alike && (sameFile || !runspec.IsInstalled(s.System)) {
 		return itself
 	}
 	if c, ok := base.System.(*custom.System); ok && s.usesLocalImages() {

@@ -53,9 +53,9 @@ func (b *boots) share(run Run) Run {
 // that it was meant to have.
 func (from *boot) with(run Run) (_ Run, ok bool) {
 	own, t := run.Test, runspec.WithLoad(from.test, run.Test)
-	// A run that needs no lossy disk can still have one.
+	// A run that needs no lossy disk can still have one. One that names no holds can have any.
 	if from.shares >= maxShares || own.System != t.System || own.Nodes != t.Nodes || own.Disk != "" && own.Disk != t.Disk ||
-		!slices.Equal(own.Holds, t.Holds) || own.Promises != t.Promises || own.UpgradeFrom != t.UpgradeFrom {
+		own.Holds != nil && !slices.Equal(own.Holds, t.Holds) || own.Promises != t.Promises || own.UpgradeFrom != t.UpgradeFrom {
 		return run, false
 	}
 	t.Name, t.Seed = own.Name, runspec.WithSameBoot(from.test.Seed, from.shares+1)
@@ -68,7 +68,7 @@ func (from *boot) with(run Run) (_ Run, ok bool) {
 		return run, false
 	}
 	run.Test, run.Faults, run.PicksPoints, run.HasSiblings = t, runspec.FaultKinds(spec.Faults()), spec.PicksPoints(), true
-	run.Unpromised = unpromised(spec.System, t.Options)
+	run.Unpromised = runspec.Unpromised(spec.System, t.Options)
 	return run, true
 }
 

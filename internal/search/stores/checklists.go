@@ -24,16 +24,6 @@ const (
 	maxKinds = 6
 )
 
-// checklistWeight returns that of those runs, and of the crash states that a checklist lacks. It
-// grows, since a young soak learns more from its other runs.
-func (s *Subject) checklistWeight() int {
-	const least, most = 24, 160
-	if !s.triedAll() {
-		return minorWeight
-	}
-	return min(max(least, s.record.Counts.Ended()), most)
-}
-
 // A target is an item that a cell lacks.
 type target struct {
 	cell guarantee.Cell
@@ -91,15 +81,16 @@ func (s *Subject) targets(opening bool) (all []target) {
 
 // checklists returns the source of a run for a checklist. Such runs take turns with those that test
 // which class a violation needs. Once anything is violated, a cell without any run is urgent.
-func (s *Subject) checklists(opening bool) (soak.Source, bool) {
+func (s *Subject) checklists() soak.Source {
 	if len(s.items) == 0 { // the user has fixed the faults
-		return soak.Source{}, false
+		return soak.Source{}
 	}
-	from, turn, targets := soak.Source{Name: cellsSource, Weight: s.checklistWeight()}, s.record.Turns[cellsSource], s.targets(opening)
+	opening := s.stage() == opening
+	from, turn, targets := soak.Source{Name: cellsSource}, s.record.Turns[cellsSource], s.targets(opening)
 	if !opening && (len(targets) == 0 || turn%2 == 1 && targets[0].cell.Runs > 0) {
 		if run, ok := s.firstPrepared(ledger.NextToClear(s.record)); ok {
 			run.Turn, from.Next = turn, func(int) (Run, error) { return run, nil }
-			return from, true
+			return from
 		}
 	}
 	for _, t := range targets {
@@ -108,16 +99,16 @@ func (s *Subject) checklists(opening bool) (soak.Source, bool) {
 			s.aimed[t.key()]++
 			continue
 		}
-		from.Urgent = s.record.Counts.Invalid > 0 && (t.cell.Runs == 0 && s.aimed[t.style()] == 0 && s.triedAll() || t.item.Test == weakerModel)
+		from.Urgent = s.record.Counts.Invalid > 0 && (t.cell.Runs == 0 && s.aimed[t.style()] == 0 && s.stage() == repeating || t.item.Test == weakerModel)
 		from.Next = func(int) (Run, error) {
 			s.aimed[t.key()]++
 			s.aimed[t.style()]++
 			run.Turn, run.RepeatsLater = turn, run.Test.Engine == history.Native
 			return s.boots.share(run), nil
 		}
-		return from, true
+		return from
 	}
-	return soak.Source{}, false
+	return soak.Source{}
 }
 
 // aimAt returns the aim of the next run for a target. A first attempt also takes on other items of
@@ -170,27 +161,12 @@ func (s *Subject) aimAt(t target) pick.Aim {
 	case test == guarantee.Fault:
 		a.Kinds = wanted(test)
 	default:
-		for _, class := range s.classesFor(t, a.Attempts) {
-			a.Kinds = lists.AddOnce(a.Kinds, s.usualKind(class))
-			if crash := scope.Taking(class, history.EffectKill); !scope.KeepsQuorum && (class == faultclass.Crashes || class == faultclass.Power) {
-				a.OnAll = append(a.OnAll, crash)
-			}
+		a.Kinds = []string{s.usualKind(class)}
+		if !scope.KeepsQuorum && (class == faultclass.Crashes || class == faultclass.Power) {
+			a.OnAll = []string{crash}
 		}
 	}
 	return a
-}
-
-// classesFor returns the classes of faults in a run for a target. A run counts for each of its
-// classes, so the first one for a feature has all that lack it, unless they harm files.
-func (s *Subject) classesFor(t target, attempts int) []faultclass.Class {
-	classes := []faultclass.Class{t.cell.Faults}
-	if t.item.Test != guarantee.Feature || attempts > 0 || t.cell.Faults == faultclass.Damage {
-		return classes
-	}
-	return lists.AddOnce(classes, lists.Filter([]faultclass.Class{faultclass.Crashes, faultclass.Network, faultclass.Clocks, faultclass.Power, faultclass.Admin}, func(class faultclass.Class) bool {
-		c := guarantee.Find(s.record.Guarantees, t.cell.Guarantee, class)
-		return c.Open() && !c.Unpromised && slices.ContainsFunc(c.Checklist.Missing, func(i guarantee.Item) bool { return i.Test == guarantee.Feature && i.Of == t.item.Of })
-	})...)
 }
 
 // workloadFor returns the workload for a target that follows some attempts, or "" if there is none.
@@ -239,25 +215,11 @@ func (s *Subject) mixFor(c guarantee.Cell, classes []string) []string {
 	return kinds
 }
 
-// lacksStates reports whether a cell that may yet hold lacks some crash states.
-func (s *Subject) lacksStates() bool {
-	return s.record.Enumeration.LacksRequired() && slices.ContainsFunc(s.record.Guarantees, func(c guarantee.Cell) bool {
-		return c.Open() && (c.Checklist.Lacks(guarantee.Point) || c.Checklist.Lacks(guarantee.FindPoints))
-	})
-}
-
 // aimed returns run number n of those for checklists.
 func (s Series) aimed(a pick.Aim, style string, n int) (Run, error) {
-	s, err := s.filled()
+	o, err := s.picker().Aimed(a, int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/%s/%d", cellsSource, n)).Uint32()))
 	if err != nil {
 		return Run{}, err
 	}
-	s.Options.Swarm = true
-	o, err := s.Aimed(a, int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/%s/%d", cellsSource, n)).Uint32()))
-	if err != nil {
-		return Run{}, err
-	}
-	run, err := s.describe(o)
-	run.Style = style
-	return run, err
+	return s.describe(o, style)
 }

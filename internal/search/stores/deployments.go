@@ -4,50 +4,35 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
 	"rift/internal/search/trial/runspec"
 )
 
-// otherEvery is how often a soak of the reference node runs another of its deployments.
-const otherEvery = 5
-
 func (s Series) hasDeployments() bool {
 	return s.Deployments && !s.OnWasm() && s.Cluster != history.Kubernetes && s.Options.System == runspec.ReferenceSystems[0]
 }
 
-// deployment returns the series that has run number n, and the run's number in it. If they may,
-// the reference node's other deployments take turns at every fifth run.
-func (s Series) deployment(n int) (Series, int, error) {
+// Deployment is like [Series.Run] for the reference node's other deployments, which take turns.
+func (s Series) Deployment(n int) (Run, error) {
 	others := runspec.ReferenceSystems[1:]
-	switch {
-	case !s.hasDeployments():
-		return s, n, nil
-	case n%otherEvery != 0:
-		return s, n - n/otherEvery, nil
-	}
-	turn := n/otherEvery - 1
-	s.Options.System = others[turn%len(others)]
+	s.Options.System = others[(n-1)%len(others)]
 	s.Options.Seed = int64(history.Rand(s.Options.Seed, "soak/"+s.Options.System).Uint32())
-	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
-	if err != nil {
-		return s, 0, err
+	s.System, _ = runspec.FindSystem(s.Options.System, s.Options.Program) // it is built in
+	s.Workloads = lists.Filter(s.Workloads, func(w string) bool { return slices.Contains(runspec.WorkloadsOf(s.System), w) })
+	if err := s.Options.FillForSystem(); err != nil {
+		return Run{}, err
 	}
-	able := runspec.WorkloadsOf(system)
-	s.Workloads = slices.DeleteFunc(slices.Clone(s.Workloads), func(w string) bool { return !slices.Contains(able, w) })
-	err = s.Options.FillForSystem()
-	return s, turn/len(others) + 1, err
+	return s.Run((n-1)/len(others) + 1)
 }
 
 // beginRounds adds what the rounds test to the record, and what they must show to a plan.
 func (s *Subject) beginRounds(plan *soak.Plan) error {
 	r, rounds := s.record, s.series.Rounds
-	kinds, err := rounds.plain.Kinds()
-	soak.AddKinds(r.Scope, kinds)
+	soak.AddKinds(r.Scope, rounds.plain.Kinds())
 	r.LeftOut = rounds.leftOut
 	switch {
-	case err != nil:
-		return err
 	case s.series.Cluster != history.Simulated:
 		plan.Required = append(plan.Required, ledger.RealNodes)
 	case r.IsGate():

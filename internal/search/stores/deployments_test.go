@@ -1,19 +1,22 @@
 package stores
 
-import "testing"
+import (
+	"slices"
+	"testing"
+
+	"rift/internal/search/soak"
+)
 
 func TestOtherDeploymentsTakeTurnsIfTheyMay(t *testing.T) {
-	for may, want := range map[bool][]string{
-		true:  {"node", "node-gateway", "node", "sharded", "node-etcd", "node-go"},
-		false: {"node", "node", "node", "node", "node", "node"},
-	} {
-		s := newSeries([]string{"register", "bank"})
-		s.Deployments = may
-		for i, n := range []int{4, 5, 6, 10, 15, 20} {
-			run, err := s.Run(n)
-			if err != nil || run.Test.System != want[i] {
-				t.Errorf("%t: run %d is %s, %v; want the system %s", may, n, run.Command(""), err, want[i])
-			}
+	s := newSeries([]string{"register", "bank"})
+	for i, want := range []string{"node-gateway", "sharded", "node-etcd", "node-go", "node-gateway"} {
+		if run, err := s.Deployment(i + 1); err != nil || run.Test.System != want {
+			t.Errorf("run %d is %s, %v; want the system %s", i+1, run.Command(""), err, want)
+		}
+	}
+	for _, s.Deployments = range []bool{false, true} {
+		if has := slices.ContainsFunc(begun(t, s, t.TempDir()).Sources(), func(from soak.Source) bool { return from.Name == "deployments" }); has != s.Deployments {
+			t.Errorf("a soak may have them: %t; it has them: %t", s.Deployments, has)
 		}
 	}
 }
@@ -23,8 +26,8 @@ func TestEachDeploymentAcceptsThePickedOptions(t *testing.T) {
 	s := newSeries([]string{"register", "backup"})
 	s.Deployments = true
 	for s.Options.Seed = range 4 {
-		for _, n := range []int{25, 30, 35, 40} {
-			if _, err := s.Run(n); err != nil {
+		for _, n := range []int{5, 6, 7, 8} {
+			if _, err := s.Deployment(n); err != nil {
 				t.Errorf("seed %d, run %d: %v", s.Options.Seed, n, err)
 			}
 		}

@@ -11,16 +11,15 @@ import (
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak/part"
 	"rift/internal/search/stores/crashes"
-	"rift/internal/search/trial/runspec"
 )
 
 // An Enumeration generates the runs of a soak that try each crash state once, or each fault at each
 // request of an application.
 type Enumeration struct {
-	series Series
-	part   part.Part
-	record *crashstate.Enumeration
-	weight int // among the sources
+	series    Series
+	part      part.Part
+	record    *crashstate.Enumeration
+	ofCluster bool // its crash states include those of a node with peers
 
 	planner  *crashes.Planner  // on real nodes
 	brancher *crashes.Brancher // in the simulation
@@ -33,14 +32,9 @@ func (s Series) Setups() ([]crashes.Setup, error) {
 	if s.OnWasm() || s.Cluster == history.Kubernetes || s.Options.Fixed.Time {
 		return nil, nil
 	}
-	o := s.Options
-	if s.Cluster == history.Simulated {
-		if err := o.FillForSimulation(); err != nil {
-			return nil, err
-		}
-	}
+	o := s.picker().Options
 	setups, err := crashes.Setups(o, s.Workloads, s.Cluster, s.OnlyStates)
-	if system, _ := runspec.FindSystem(o.System, o.Program); err != nil || s.OnlyStates || !s.IsApplication(system) && !slices.Contains(s.Workloads, history.OwnWorkload) {
+	if err != nil || s.OnlyStates || !s.IsApplication() && !slices.Contains(s.Workloads, history.OwnWorkload) {
 		return setups, err
 	}
 	requests, err := crashes.RequestSetups(o, s.Workloads)
@@ -51,10 +45,8 @@ func (s Series) Setups() ([]crashes.Setup, error) {
 // its setups.
 func (s Series) Enumeration(states *crashstate.Enumeration, p part.Part) (*Enumeration, error) {
 	setups, err := s.Setups()
-	e := &Enumeration{series: s, part: p, record: states, weight: searchWeight, groups: make(map[int]*group)}
-	if !slices.ContainsFunc(setups, crashes.Setup.HasRequests) && slices.ContainsFunc(setups, crashes.Setup.HasPeers) {
-		e.weight = minorWeight
-	}
+	e := &Enumeration{series: s, part: p, record: states, groups: make(map[int]*group)}
+	e.ofCluster = !slices.ContainsFunc(setups, crashes.Setup.HasRequests) && slices.ContainsFunc(setups, crashes.Setup.HasPeers)
 	number := 0
 	setups = slices.DeleteFunc(setups, func(crashes.Setup) bool { number++; return !p.Has(number) })
 	if s.Cluster == history.Simulated {
@@ -79,9 +71,6 @@ func (e *Enumeration) busy() bool {
 	return e != nil && (len(e.groups) > 0 || e.planner != nil && e.planner.Running())
 }
 
-// narrowing reports whether the enumeration is looking for the state behind a violation.
-func (e *Enumeration) narrowing() bool { return e != nil && e.planner != nil && e.planner.Narrowing() }
-
 // next returns the next run, which has a number in a soak.
 func (e *Enumeration) next(number int, r *ledger.Soak) (Run, error) {
 	var next crashes.Run
@@ -92,7 +81,7 @@ func (e *Enumeration) next(number int, r *ledger.Soak) (Run, error) {
 		next, _ = e.planner.Next()
 		next.Options.Seed = int64(history.Rand(e.series.Options.Seed, fmt.Sprintf("soak/states/%d", e.part.Number(e.record.Runs))).Uint32())
 	}
-	run, err := e.series.describe(next.Options)
+	run, err := e.series.describe(next.Options, "")
 	if err != nil {
 		return Run{}, fmt.Errorf("plan a run for crash states: %w", err)
 	}

@@ -1,14 +1,17 @@
 package stores
 
 import (
+	"encoding/json"
 	"maps"
+	"os"
 	"path/filepath"
+	"slices"
+	"time"
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/history/injection"
 	"rift/internal/search/ledger"
-	"rift/internal/search/stores/corpus"
 	"rift/internal/search/stores/pick"
 	"rift/internal/search/stores/provoke"
 )
@@ -36,7 +39,7 @@ func (s *Subject) openMemory(system string) {
 	if s.series.Base != "" { // a change gets the likeliest items, and nights must not skip them
 		system += " with a change"
 	}
-	m, from := corpus.Latest(s.dir, memoryFile, func(m *memory) bool { return m.System == system })
+	m, from := latest(s.dir, memoryFile, func(m *memory) bool { return m.System == system })
 	if from != "" && s.series.Base != "" {
 		*m = memory{}
 	} else if from != "" {
@@ -76,4 +79,34 @@ func (s *Subject) remember(entry *ledger.Run, run *history.Run) {
 	if err := history.WriteJSON(filepath.Join(s.dir, memoryFile), m); err != nil {
 		s.log.Warn("cannot save the state of the search", "error", err)
 	}
+}
+
+// latest returns the content of a soak's JSON file. If the soak has none that fits, it returns the
+// newest one in the same results directory and names its soak, or else the zero value. Such files
+// only guide the search, so latest skips those that it cannot read.
+func latest[T any](soak, file string, fits func(*T) bool) (content *T, from string) {
+	read := func(dir string) bool {
+		content = new(T)
+		text, err := os.ReadFile(filepath.Join(dir, file))
+		return err == nil && json.Unmarshal(text, content) == nil && fits(content)
+	}
+	if read(soak) {
+		return content, ""
+	}
+	written := make(map[string]time.Time)
+	var others []string
+	entries, _ := os.ReadDir(filepath.Dir(soak)) // it may not exist yet
+	for _, e := range entries {
+		dir := filepath.Join(filepath.Dir(soak), e.Name())
+		if info, err := os.Stat(filepath.Join(dir, file)); err == nil && e.IsDir() {
+			written[dir], others = info.ModTime(), append(others, dir)
+		}
+	}
+	slices.SortStableFunc(others, func(a, b string) int { return written[a].Compare(written[b]) })
+	for _, dir := range slices.Backward(others) {
+		if read(dir) {
+			return content, dir
+		}
+	}
+	return new(T), ""
 }

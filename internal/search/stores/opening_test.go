@@ -15,7 +15,9 @@ import (
 	"rift/internal/history/replication"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
+	"rift/internal/search/stores/pick"
 	"rift/internal/search/trial/runspec"
+	"rift/workloads"
 )
 
 // simulatedFile returns the series of a simulated soak of a system file.
@@ -59,7 +61,7 @@ func runsWhile(t *testing.T, s *Subject, more func(had int) bool) (runs []Run) {
 func firstRuns(t *testing.T, series Series) []Run {
 	t.Helper()
 	s := begun(t, series, t.TempDir())
-	return runsWhile(t, s, func(int) bool { return s.agenda().Opening > 0 })
+	return runsWhile(t, s, func(int) bool { return s.agenda().Opening })
 }
 
 const replicated = "program: /bin/true\nredis: {}\nvary: {nodes: [1, 3, 5]}\noptions: {log: {default: 1000000, vary: 10..100000}}\n"
@@ -88,33 +90,40 @@ func TestAReplicatedStoreOpensWithAFailoverAndJepsensRecipe(t *testing.T) {
 }
 
 func TestStormsShareTheOpeningOnceAFailoverIsMeasured(t *testing.T) {
-	next := func(failover time.Duration, earlier ...string) Run {
-		t.Helper()
-		s := begun(t, simulatedFile(t, replicated), t.TempDir())
-		took := history.Duration(failover)
+	after := func(failover time.Duration) (*Subject, soak.Source) {
+		s, took := begun(t, simulatedFile(t, replicated), t.TempDir()), history.Duration(failover)
 		s.record.Replication = replication.Summary{Events: replication.Events{Failovers: 1}, Profile: replication.Profile{Failover: took, Quickest: took}}
-		for _, source := range append([]string{"first failover"}, earlier...) {
-			s.record.Runs = append(s.record.Runs, ledger.Run{Source: source, Outcome: ledger.OutcomeValid, Cost: took, Replication: s.record.Replication})
-			s.record.Turns[source]++
+		s.record.Runs, s.record.Turns["first failover"] = []ledger.Run{{Source: "first failover", Outcome: ledger.OutcomeValid, Replication: s.record.Replication}}, 1
+		return s, lists.First(s.Sources(), func(from soak.Source) bool { return from.Name == pick.Storms.Name })
+	}
+	s, storms := after(time.Second)
+	if storms.Share == 0 || s.stage() != opening {
+		t.Fatal("the opening has no storms")
+	}
+	first, err := storms.Next(2)
+	if pace := first.Test.Pace.Fixed(); err != nil || first.Test.Nodes != 3 || first.Test.Disk != "" || pace < 400*time.Millisecond || pace > time.Second {
+		t.Errorf("the first storm is %s: %v", first.Command(""), err)
+	}
+	s.record.Turns[storms.Name]++
+	if second, err := storms.Next(3); err != nil || !slices.Contains(second.Test.Nemesis, "power") {
+		t.Errorf("the second storm is %s: %v", second.Command(""), err)
+	}
+	if s, storms = after(time.Minute); storms.Next != nil || s.byPriority()[0].Name != "overlaps" {
+		t.Errorf("a slow store has storms, or continues with %s", s.byPriority()[0].Name)
+	}
+}
+
+func TestTheFirstPassHasBothEndsOfEachRangeAndACatchUpWithMegabytes(t *testing.T) {
+	runs := eachItem(t, begun(t, simulatedFile(t, replicated), t.TempDir()))
+	for _, end := range []string{"10", "100000"} {
+		if !slices.ContainsFunc(runs, func(r Run) bool { return r.Test.Options["log"] == end }) {
+			t.Errorf("no run has log=%s", end)
 		}
-		run, err := lists.First(s.Sources(), func(from soak.Source) bool { return from.Opening > 0 }).Next(1)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return run
 	}
-	first := next(time.Second)
-	if pace := first.Test.Pace.Fixed(); first.Style != "storm" || first.Test.Nodes != 3 || first.Test.Disk != "" || pace < 400*time.Millisecond || pace > time.Second {
-		t.Errorf("the second run is %s", first.Command(""))
-	}
-	if run := next(time.Second, "storm"); run.Style == "storm" {
-		t.Error("the third run is a storm too")
-	}
-	if run := next(time.Second, "storm", "restarts"); run.Style != "storm" || !slices.Contains(run.Test.Nemesis, "power") {
-		t.Errorf("the fourth run is %s", run.Command(""))
-	}
-	if run := next(time.Minute); run.Style != "overlaps" {
-		t.Errorf("the second run of a slow store has %s", run.Style)
+	if !slices.ContainsFunc(firstRuns(t, simulatedFile(t, replicated)), func(r Run) bool {
+		return r.Source == "catch-up" && r.Test.Options[workloads.MixOption] == workloads.BulkMix
+	}) {
+		t.Error("the opening has no catch-up with bulk writes")
 	}
 }
 
@@ -148,8 +157,8 @@ func TestAnApplicationOpensWithItsMessages(t *testing.T) {
 func TestEachWorkloadOfAnApplicationHasItsRequestsSwept(t *testing.T) {
 	s := begun(t, simulatedFile(t, strings.Replace(application("1"), "add:", "read: GET /r/$KEY, write: PUT /r/$KEY/$VALUE, add:", 1)), t.TempDir())
 	var used []string
-	for number := 1; s.Sources()[0].Name == statesSource; number++ {
-		run, err := s.Sources()[0].Next(number)
+	for number := 1; s.states(false).Urgent; number++ {
+		run, err := s.states(false).Next(number)
 		if err != nil || !strings.Contains(run.Test.Plan, "on request") {
 			t.Fatalf("%s has the plan %s: %v", run.Command(""), run.Test.Plan, err)
 		}

@@ -53,7 +53,7 @@ func (s *Series) complete() error {
 	if err != nil {
 		return err
 	}
-	s.Cluster = runner.ClusterFor(s.Cluster, system)
+	s.System, s.Cluster = system, runner.ClusterFor(s.Cluster, system)
 	err = exportSecrets(system, o.Set)
 	if err == nil && len(s.Workloads) == 0 {
 		err = s.pickWorkloads(system)
@@ -63,7 +63,7 @@ func (s *Series) complete() error {
 
 // PrepareSearch is like Prepare for a search, whose options are complete and valid.
 func (s *Series) PrepareSearch(system harness.System) error {
-	if len(s.Workloads) == 0 {
+	if s.System = system; len(s.Workloads) == 0 {
 		s.Workloads = slices.DeleteFunc(runspec.WorkloadsOf(system), func(name string) bool {
 			one := s.Options
 			one.Workload = name
@@ -173,18 +173,16 @@ func (s Series) startingRun() (Run, error) {
 	o := &s.Options
 	o.Workload, o.Nemesis, o.Time, o.Rate = s.Workloads[0], nil, time.Second, 20
 	o.Promises, o.Model, o.Clump, o.Liveness = "", nil, 0, 0
-	s, err := s.filled()
-	if err != nil {
-		return Run{}, err
-	}
-	return s.describe(s.Options)
+	filled := s.picker().Options
+	filled.Swarm = o.Swarm
+	return s.describe(filled, "")
 }
 
 // firstRun returns the run with which a soak begins, unless it is one of its parts.
 func (s Series) firstRun() (Run, error) {
 	subject := New(s, io.Discard)
 	subject.record = new(ledger.Soak)
-	if err := subject.listItems(); err != nil || s.Seeds != nil || len(subject.items) == 0 {
+	if subject.listItems(); s.Seeds != nil || len(subject.items) == 0 {
 		return s.Run(1)
 	}
 	return subject.sequenceOf(subject.byPriority()[0]).run(1, nil)

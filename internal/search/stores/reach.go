@@ -66,8 +66,6 @@ func (s *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 			r.SystemVersion = cmp.Or(run.Test.Subject["version"], r.SystemVersion)
 		}
 		s.remember(entry, run)
-		s.rememberFunctions(entry, run)
-		s.keepChains(entry, run)
 		s.boots.note(entry, run)
 		s.learn(entry, run)
 	}
@@ -96,8 +94,13 @@ func (s *Subject) addFaults(entry *ledger.Run, run *history.Run, count bool) {
 			continue
 		}
 		if s.record.AddFault(e.Kind, true); count {
-			kind, _ := nemesis.Find(e.Kind) // it is that of a run
-			entry.Showed = append(entry.Showed, e.Kind, cmp.Or(kind.Milder, e.Kind))
+			entry.Showed = append(entry.Showed, e.Kind, milderOf(e.Kind))
 		}
 	}
+}
+
+// milderOf returns the milder form of a kind of fault, or that kind if it has none.
+func milderOf(name string) string {
+	kind, _ := nemesis.Find(name) // it is that of a test
+	return cmp.Or(kind.Milder, name)
 }

@@ -7,19 +7,18 @@ import (
 	"path/filepath"
 	"slices"
 
-	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/change"
+	"rift/internal/search/fix"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/regression"
 	"rift/internal/search/soak"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
-	"rift/nemesis"
 )
 
 // rechecks returns those of the store's regression cases, and then those of its earlier findings.
@@ -39,7 +38,7 @@ func (s *Subject) rechecks(own trial.Build) (all []soak.Recheck, err error) {
 			continue
 		}
 		if r := s.renewed(e); s.allows(r.Test, own) {
-			all = append(all, s.series.recheckFinding(e, r, own))
+			all = append(all, recheckFinding(e, r, own))
 		}
 	}
 	return all, nil
@@ -59,7 +58,7 @@ func (s *Subject) recheckCases(own trial.Build) (all []soak.Recheck, err error) 
 		t := cases[path].Test
 		sameStore := settings == "" && (!o.Fixed.Nodes || o.Nodes == t.Nodes)
 		if sameStore && (!r.Scope.NamedKinds && !r.Scope.NamedWorkloads || s.allows(t, own)) {
-			all = append(all, s.series.recheckCase(path, cases[path], own))
+			all = append(all, recheckCase(path, cases[path], own))
 		} else {
 			skipped = append(skipped, path)
 		}
@@ -100,62 +99,38 @@ func (s *Subject) renewed(e ledger.EarlierFinding) ledger.Reproducer {
 func (s *Subject) allows(t history.Test, own trial.Build) bool {
 	run, err := s.series.runOf(t, own)
 	scope := s.record.Scope
+	kinds := slices.Concat(scope.Kinds, lists.Map(scope.Kinds, milderOf)) // shrinking may have chosen those
 	return err == nil && slices.Contains(scope.Workloads, t.Workload) && t.Nodes <= scope.Nodes && (t.KeepQuorum || !scope.KeepsQuorum) &&
-		(!scope.NamedKinds && len(scope.Survives) == 0 || includes(withMilder(scope.Kinds), run.Faults)) && classesOf(run.Faults)&run.Unpromised == 0
+		(!scope.NamedKinds && len(scope.Survives) == 0 || includes(kinds, run.Faults)) && classesOf(run.Faults)&run.Unpromised == 0
 }
 
 // runOf returns the soak's run of a recorded test.
-func (s Series) runOf(t history.Test, own trial.Build) (*Run, error) {
+func (s Series) runOf(t history.Test, own trial.Build) (Run, error) {
 	t.Name, t.Date = s.Options.Name, runspec.DateForOtherBuild(t, own.SystemFile)
 	spec, err := trial.Trial{Test: t, Build: own}.Spec()
 	if err != nil {
-		return nil, err
+		return Run{}, err
 	}
-	return new(s.runOfSpec(spec)), nil
+	return s.runOfSpec(spec), nil
 }
 
-func (s Series) recheckFinding(e ledger.EarlierFinding, r ledger.Reproducer, own trial.Build) soak.Recheck {
+func recheckFinding(e ledger.EarlierFinding, r ledger.Reproducer, own trial.Build) soak.Recheck {
 	need := change.Open
 	if e.FixedIn != "" {
 		need = change.Closed
 	}
-	return soak.Recheck{Recheck: ledger.Recheck{Name: e.Key}, Do: func(ctx context.Context, p *trial.Pool) (change.Result, *Run, error) {
-		result, err := change.Check(ctx, p, r, own, need)
-		if err != nil || result.Failing == nil {
-			return result, nil, err
-		}
-		run, err := s.runOf(*result.Failing, own)
-		if err == nil && result.Verdict == checker.Invalid {
-			run.Do = func(ctx context.Context, p *trial.Pool, t trial.Trial) (trial.Outcome, error) {
-				made, err := p.Run(ctx, t)
-				if err == nil {
-					err = finding.Inherit(made.Run, made.Report, r.Failure)
-				}
-				return made, err
-			}
-		}
-		return result, run, err
+	return soak.Recheck{Recheck: ledger.Recheck{Name: e.Key}, Failure: r.Failure, Do: func(ctx context.Context, p *trial.Pool) (fix.Result, error) {
+		return change.Check(ctx, p, r, own, need)
 	}}
 }
 
-func (s Series) recheckCase(path string, c regression.Case, own trial.Build) soak.Recheck {
+func recheckCase(path string, c regression.Case, own trial.Build) soak.Recheck {
 	guards := lists.Map(c.Fixed, func(w finding.Want) finding.Symptom { return w.Symptom })
-	return soak.Recheck{Recheck: ledger.Recheck{Name: path, IsCase: true, Guards: guards}, Do: func(ctx context.Context, p *trial.Pool) (change.Result, *Run, error) {
-		checked, err := regression.Check(ctx, p, c, own.Program)
-		result := change.Result{Verdict: checked.Outcome.Verdict(), Reason: checked.Reason}
-		if err != nil || result.Verdict != checker.Invalid || checked.Dir == "" {
-			return result, nil, err
+	return soak.Recheck{Recheck: ledger.Recheck{Name: path, IsCase: true, Guards: guards}, Do: func(ctx context.Context, p *trial.Pool) (fix.Result, error) {
+		result, err := regression.Check(ctx, p, c, own.Program)
+		if result.Failing != nil && result.Dir != "" { // the soak gets its own copy
+			discard(result.Dir)
 		}
-		run, err := s.runOf(history.LoadRecords(checked.Dir).Test, own)
-		discard(checked.Dir) // the soak gets its own copy
-		return result, run, err
+		return result, err
 	}}
-}
-
-// withMilder returns some kinds of fault with their milder forms, which shrinking may have chosen.
-func withMilder(kinds []string) []string {
-	return slices.Concat(kinds, lists.Map(kinds, func(name string) string {
-		kind, _ := nemesis.Find(name) // it is that of a soak
-		return kind.Milder
-	}))
 }

@@ -30,21 +30,22 @@ import (
 // retrySource is the name of the retries among a soak's sources.
 const retrySource = "retries"
 
-// Retries may cost a fraction of all other runs: a tenth during the opening, and then as much.
-const openingRetryShare, laterRetryShare = 10, 1
-
 // retries returns the source of the next retry, if it is time for one.
-func (s *Subject) retries(opening bool) (soak.Source, bool) {
+func (s *Subject) retries() soak.Source {
 	if s.record.Counts.Invalid+len(s.record.Misbehaviour) == 0 || s.series.OnWasm() {
-		return soak.Source{}, false
+		return soak.Source{}
 	}
+	opening := s.stage() == opening
 	// An excuse gets its first retry at once, and the rest of its proof after the opening.
 	run, ok := s.firstPrepared(lists.Filter(ledger.NextToSettle(s.record), func(r ledger.Retry) bool { return !opening || !r.Control && r.Attempt == 0 }))
 	// An enumeration tries the milder faults anyway, and so does the comparison with a base.
 	if !ok && !s.series.OnlyStates && (s.series.Base == "" || !opening) {
 		run, ok = s.nextRetry(opening)
 	}
-	return soak.Source{Name: retrySource, Weight: 1, Urgent: true, Narrows: true, Next: func(int) (Run, error) { return run, nil }}, ok
+	if !ok {
+		return soak.Source{}
+	}
+	return soak.Source{Name: retrySource, Urgent: true, Next: func(int) (Run, error) { return run, nil }}
 }
 
 // firstPrepared returns the run of the first of some retries that can begin.
@@ -60,20 +61,12 @@ func (s *Subject) firstPrepared(retries []ledger.Retry) (Run, bool) {
 // nextRetry returns the retry for the most harmful violation that has untried classes. The result
 // of one decides the next, so they do not overlap.
 func (s *Subject) nextRetry(opening bool) (Run, bool) {
-	var spent, others history.Duration
-	for _, r := range s.record.Runs {
-		switch {
-		case r.Source != retrySource:
-			others += r.Cost
-		case !r.Ended():
-			return Run{}, false
-		default:
-			spent += r.Cost
-		}
+	if slices.ContainsFunc(s.record.Runs, func(r ledger.Run) bool { return r.Source == retrySource && !r.Ended() }) {
+		return Run{}, false
 	}
 	cost := func(c guarantee.Case) history.Duration { return ledger.RunOf(s.record, c.Run).Cost }
 	cases := lists.Filter(ledger.Cases(s.record), func(c guarantee.Case) bool {
-		return len(c.Untried) > 0 && ledger.AffordsRetry(s.record, cost(c)) && (!opening && spent < others/laterRetryShare || c.Tentative && spent+cost(c) < others/openingRetryShare)
+		return len(c.Untried) > 0 && ledger.AffordsRetry(s.record, cost(c)) && (!opening || c.Tentative)
 	})
 	slices.SortStableFunc(cases, func(a, b guarantee.Case) int {
 		return cmp.Or(guarantee.CompareHarm(a, b), cmp.Compare(cost(a), cost(b)))

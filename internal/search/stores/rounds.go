@@ -162,7 +162,7 @@ func (r *Rounds) Run(n int) (Run, error) {
 	if round%2 == 1 && len(at.set) > 0 { // a search picks the options that suit its faults
 		at.deployment, turn = deployment{system: at.system}, uint64(n)
 	}
-	return r.run(at, fmt.Sprint(round%2, "/", turn), func(s pick.Series, seed int64) (runspec.Options, string, error) {
+	return r.run(at, fmt.Sprint(round%2, "/", turn), func(s pick.Series, seed int64) (runspec.Options, string) {
 		switch {
 		case round%2 == 1:
 			if !s.Options.Fixed.Time {
@@ -182,7 +182,7 @@ func (r *Rounds) Run(n int) (Run, error) {
 // deployment with few runs first gets the same style again. Any other attempt has mild faults.
 func (r *Rounds) again(n int, workload string, attempt int) (Run, error) {
 	at, round := r.slotOf(n)
-	return r.run(at, fmt.Sprint("again/", round, "/", attempt), func(s pick.Series, seed int64) (runspec.Options, string, error) {
+	return r.run(at, fmt.Sprint("again/", round, "/", attempt), func(s pick.Series, seed int64) (runspec.Options, string) {
 		if attempt == 1 && at.series != r.plain {
 			return s.Broad(workload, uint64(at.index), seed)
 		}
@@ -195,19 +195,16 @@ func (r *Rounds) again(n int, workload string, attempt int) (Run, error) {
 const idleCommit = "50ms"
 
 // run returns the run in a slot, with the options that choose returns. Its seed follows from id.
-func (r *Rounds) run(at slot, id string, choose func(pick.Series, int64) (runspec.Options, string, error)) (Run, error) {
+func (r *Rounds) run(at slot, id string, choose func(pick.Series, int64) (runspec.Options, string)) (Run, error) {
 	s := *at.series
 	s.Options.Set = map[string]string{"commit-timeout": idleCommit}
 	maps.Copy(s.Options.Set, at.series.Options.Set)
 	maps.Copy(s.Options.Set, at.set)
 	seed := history.Rand(s.Options.Seed, fmt.Sprintf("soak/%s/%d/%s", at.deployment, at.index, id)).Uint32()
-	o, style, err := choose(s.Series, int64(seed))
-	if err != nil {
-		return Run{}, err
-	}
+	o, style := choose(s.Series, int64(seed))
 	o.Bugs = lists.Filter(r.bugs, func(bug string) bool { return slices.Contains(bugsOf(at.system), bug) })
-	run, err := s.describe(o)
-	run.Style, run.Deployment = style, at.deployment.String()
+	run, err := s.describe(o, style)
+	run.Deployment = at.deployment.String()
 	run.PicksPoints = false // or it would get those of earlier runs
 	return run, err
 }

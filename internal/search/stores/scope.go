@@ -4,9 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"rift/harness"
 	"rift/harness/custom"
-	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/history/lastwrite"
@@ -18,11 +16,11 @@ import (
 )
 
 // scope returns what a soak with some kinds of fault can test.
-func (s *Subject) scope(system harness.System, kinds []string) *guarantee.Scope {
-	o := s.series.Options
+func (s *Subject) scope(kinds []string) *guarantee.Scope {
+	o, system := s.series.Options, s.series.System
 	scope := &guarantee.Scope{
 		Kinds: []string{}, Workloads: s.series.Workloads, NamedKinds: len(o.Nemesis) > 0, NamedWorkloads: o.Fixed.Workload,
-		Nodes: s.series.MaxNodes(system), Unpromised: unpromised(system, o.Set), HasFile: !slices.Contains(runspec.ReferenceSystems, o.System),
+		Nodes: s.series.MaxNodes(), Unpromised: runspec.Unpromised(system, o.Set), HasFile: !slices.Contains(runspec.ReferenceSystems, o.System),
 		FixedFaults: len(o.Nemesis) > 0 && len(s.items) == 0 && !s.series.OnWasm(), OnlyStates: s.series.OnlyStates,
 		FailsOver: s.series.FailsOver(), KeepsQuorum: o.KeepQuorum, SkipsStates: o.Fixed.Time || s.series.OnWasm(),
 	}
@@ -51,13 +49,4 @@ func (s *Subject) scope(system harness.System, kinds []string) *guarantee.Scope 
 // classesOf returns the classes of some kinds of fault.
 func classesOf(kinds []string) faultclass.Set {
 	return faultclass.SetOf(lists.Map(kinds, nemesis.ClassOf)...)
-}
-
-// unpromised returns the classes of faults for which a store promises nothing with some options.
-func unpromised(s harness.System, options map[string]string) faultclass.Set {
-	system, ok := s.(interface{ Unpromised(history.Test) []string })
-	if !ok {
-		return 0
-	}
-	return faultclass.SetOf(lists.Map(system.Unpromised(history.Test{Options: options}), func(name string) faultclass.Class { return faultclass.Class(name) })...)
 }

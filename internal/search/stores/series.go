@@ -41,78 +41,39 @@ func (s Series) Run(n int) (Run, error) {
 	if s.Seeds != nil {
 		seed := s.Seeds.First + int64(n-1)
 		s.Options.Seed = 0
-		return s.run(uint64(seed-1), seed)
+		return s.describe(s.picker().Run(uint64(seed-1), seed))
 	}
-	s, n, err := s.deployment(n)
-	if err != nil {
-		return Run{}, err
-	}
-	s.Options.Swarm = true
-	return s.run(uint64(n-1), s.seedOf(n))
+	return s.describe(s.picker().Run(uint64(n-1), s.seedOf(n)))
 }
 
 // Basics returns run number n with only some kinds of fault, on a cluster that they all apply to.
 // They may include [ledger.Failover].
 func (s Series) Basics(n int, kinds []string) (Run, error) {
-	s, err := s.filled()
-	if err != nil {
-		return Run{}, err
-	}
-	s.Options.Swarm = true
-	if s.Series, err = s.Series.Only(kinds, slices.Contains(kinds, ledger.Failover)); err != nil {
-		return Run{}, err
-	}
-	run, err := s.run(0, s.seedOf(n))
-	run.Style = basicStyle
+	o, _ := s.picker().Only(kinds, slices.Contains(kinds, ledger.Failover)).Run(0, s.seedOf(n))
+	run, err := s.describe(o, basicStyle)
+	run.RepeatsLater = run.Test.Engine == history.Native
 	return run, err
 }
 
-// Kinds returns the kinds of fault that the runs of a soak pick from.
-func (s Series) Kinds() ([]string, error) {
-	s, err := s.filled()
-	if err != nil {
-		return nil, err
-	}
-	s.Options.Swarm = true
-	return s.Series.Kinds()
-}
-
 // FailsOver reports whether the store and the faults of a soak allow a failover.
-func (s Series) FailsOver() bool {
-	s, err := s.filled()
-	s.Options.Swarm = true
-	return err == nil && !s.OnlyStates && s.Series.FailsOver()
-}
+func (s Series) FailsOver() bool { return !s.OnlyStates && s.picker().FailsOver() }
 
 func (s Series) seedOf(n int) int64 {
 	return int64(history.Rand(s.Options.Seed, fmt.Sprintf("soak/run/%d", n)).Uint32())
 }
 
-// filled returns the series with the defaults of the simulation, if it runs there.
-func (s Series) filled() (_ Series, err error) {
+// picker returns what picks the runs of a prepared series, with the defaults of the simulation if
+// it runs there. All runs of a soak are swarms.
+func (s Series) picker() pick.Series {
 	if s.Cluster == history.Simulated {
-		err = s.Options.FillForSimulation()
+		_ = s.Options.FillForSimulation() // preparing has reported its errors
 	}
-	return s, err
+	s.Options.Swarm = s.Options.Swarm || s.Seeds == nil
+	return s.Series
 }
 
-// run is like [pick.Series.Run].
-func (s Series) run(n uint64, seed int64) (Run, error) {
-	s, err := s.filled()
-	if err != nil {
-		return Run{}, err
-	}
-	o, style, err := s.Series.Run(n, seed)
-	if err != nil {
-		return Run{}, err
-	}
-	run, err := s.describe(o)
-	run.Style = style
-	return run, err
-}
-
-// describe returns the run with some options.
-func (s Series) describe(o runspec.Options) (Run, error) {
+// describe returns the run with some options and a style.
+func (s Series) describe(o runspec.Options, style string) (Run, error) {
 	if s.Seeds == nil && !s.upgrades {
 		o.UpgradeFrom = ""
 	}
@@ -120,7 +81,9 @@ func (s Series) describe(o runspec.Options) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
-	return s.runOfSpec(spec), nil
+	run := s.runOfSpec(spec)
+	run.Style = style
+	return run, nil
 }
 
 // runOfSpec returns the run of a test on the series' cluster.
@@ -134,7 +97,7 @@ func (s Series) runOfSpec(spec runspec.Spec) Run {
 		run.Deployment = t.System
 	}
 	if s.Seeds == nil { // a search has no retries
-		run.Unpromised = unpromised(spec.System, t.Options)
+		run.Unpromised = runspec.Unpromised(spec.System, t.Options)
 	}
 	return run
 }

@@ -18,9 +18,10 @@ import (
 
 // newSeries returns a series of the reference node on real nodes.
 func newSeries(workloads []string) Series {
+	node, _ := runspec.FindSystem("node", "")
 	return Series{Series: pick.Series{
-		Options:   runspec.Options{Name: "all", System: "node", Nodes: 3, Concurrency: "3", Time: time.Minute, OpTimeout: time.Second},
-		Workloads: workloads, Cluster: "local",
+		Options: runspec.Options{Name: "all", System: "node", Nodes: 3, Concurrency: "3", Time: time.Minute, OpTimeout: time.Second},
+		System:  node, Workloads: workloads, Cluster: "local",
 	}}
 }
 

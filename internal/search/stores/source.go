@@ -8,91 +8,103 @@ import (
 	"rift/internal/search/stores/pick"
 )
 
+// A stage is a part of a soak.
+type stage int
+
+const (
+	opening   stage = iota // until the runs have had every kind of fault
+	firstPass              // until each item has had a run
+	repeating
+)
+
+// shares has a source's part of the time in each stage.
+type shares [repeating + 1]int
+
+// searchSources returns the sources that can start a run now. This list decides what runs next: the
+// first source that is urgent, or else the one that is furthest behind its share.
+func (s *Subject) searchSources() (all []soak.Source) {
+	now, series := s.stage(), s.series
+	for _, row := range []struct {
+		soak.Source // without Next if it has no run
+		shares
+	}{
+		{s.longAbsence(), shares{1, 1, 1}},
+		{s.retries(), shares{}}, // always urgent
+		{s.sourceOf(series.upgrading(), series.Options.UpgradeFrom != "" && !series.OnlyStates), shares{6, 6, 5}},
+		{s.agenda(), shares{6, 6, 5}},
+		{s.sourceOf(s.sequenceOf(pick.Storms), s.hasStorms), shares{4, 4, 4}}, // they find most mistakes in consensus
+		{s.states(false), shares{1, 6, 10}},                                   // a single node has most of its bugs in recovery
+		{s.states(true), shares{1, 1, 3}},
+		{s.checklists(), shares{0, 1, 6}},
+		{s.sourceOf(s.sequenceOf(pick.Chains), s.hasChains), shares{0, 2, 4}},
+		{s.sourceOf(series.deploying(), len(s.items) > 0 && series.hasDeployments()), shares{0, 2, 2}},
+	} {
+		if row.Share = row.shares[now]; row.Next != nil {
+			all = append(all, row.Source)
+		}
+	}
+	return all
+}
+
+func (s *Subject) stage() stage {
+	switch {
+	case slices.ContainsFunc(s.items, s.opens):
+		return opening
+	case slices.ContainsFunc(s.items, func(it pick.Item) bool { return s.turns(it) == 0 }):
+		return firstPass
+	}
+	return repeating
+}
+
 // A sequence is a source whose runs follow from their numbers.
 type sequence struct {
-	name            string
-	weight, opening int // see [soak.Source]
+	name    string
+	opening int // how many of its runs are never skipped
 	// run returns its run number n, from 1, if possible without some kinds of fault. The same
 	// number gives the same run, as long as the soak has learned nothing new about its store.
 	run func(n int, without []string) (Run, error)
 }
 
-// withAllFaults returns the run function of a sequence that cannot leave out faults.
-func withAllFaults(run func(n int) (Run, error)) func(int, []string) (Run, error) {
-	return func(n int, _ []string) (Run, error) { return run(n) }
+// withAllFaults returns a sequence that cannot leave out faults.
+func withAllFaults(name string, run func(n int) (Run, error)) sequence {
+	return sequence{name: name, run: func(n int, _ []string) (Run, error) { return run(n) }}
 }
 
-// statesSource is the name of the [Enumeration] among a soak's sources.
-const statesSource = "crash states"
-
-// The items of the search have searchWeight. Until each of them has had a run, any other source has
-// about minorWeight. The exception is the enumeration for a store with a single node, which has
-// most of its bugs in recovery.
-const searchWeight, minorWeight = 48, 10
-
-// sequences returns those that the soak has beside the items. If it has an older version, it begins
-// with upgrades from that.
-func (s *Subject) sequences() (all []sequence) {
-	series := s.series
-	if series.OnlyStates {
-		return nil
+// sourceOf returns the source of a sequence's runs, if the soak has those.
+func (s *Subject) sourceOf(q sequence, has bool) soak.Source {
+	if !has {
+		return soak.Source{}
 	}
-	if upgrades := series; series.Options.UpgradeFrom != "" {
-		upgrades.upgrades, upgrades.Deployments = true, false
-		all = append(all, sequence{"upgrades", searchWeight, 2, withAllFaults(upgrades.Run)})
-	}
-	if len(s.items) == 0 { // the user has fixed the faults
-		return append(all, sequence{weight: searchWeight, run: withAllFaults(series.Run)})
-	}
-	if s.corpus != nil {
-		all = append(all, sequence{pick.Chains.Name, s.chainsWeight(), 0, withAllFaults(func(n int) (Run, error) { return series.try(pick.Chains, n) })})
-	}
-	if series.hasDeployments() {
-		all = append(all, sequence{"deployments", 2 * minorWeight, 0, withAllFaults(func(n int) (Run, error) { return series.Run(n * otherEvery) })})
-	}
-	return all
+	return soak.Source{Name: q.name, Next: func(int) (Run, error) {
+		run, err := s.draw(q)
+		return s.boots.share(run), err
+	}}
 }
 
 // sequenceNamed returns the item or the other sequence that has a name.
 func (s *Subject) sequenceNamed(name string) (sequence, bool) {
-	return lists.Find(append(s.sequences(), lists.Map(append(slices.Clip(s.items), pick.Storms), s.sequenceOf)...), func(q sequence) bool { return q.name == name })
+	all := lists.Map(append(slices.Clip(s.items), pick.Storms, pick.Chains), s.sequenceOf)
+	return lists.Find(append(all, withAllFaults("", s.series.Run), s.series.upgrading(), s.series.deploying()), func(q sequence) bool { return q.name == name })
 }
 
-// searchSources returns the sources that look for new failures, if they can start a run now.
-func (s *Subject) searchSources() (all []soak.Source) {
-	if s.stale || s.record.Replication != s.series.Learned {
-		_ = s.listItems() // it has succeeded before
-		s.record.Scope.Hits, s.record.Scope.Unhit = s.hits()
-	}
-	for _, q := range s.sequences() {
-		all = append(all, soak.Source{Name: q.name, Weight: q.weight, Opening: q.opening, Next: func(int) (Run, error) {
-			run, err := s.draw(q)
-			return s.boots.share(run), err
-		}})
-	}
-	if from, ok := s.storms(); ok {
-		all = append(all, from)
-	}
-	if len(s.items) > 0 {
-		all = append(all, s.agenda())
-	}
-	if s.needsAbsence() && (s.doubtsFailover || s.record.Counts.Ended() >= runsForFailover) {
-		all = append(all, s.absence(nil))
-	}
-	if from, ok := s.kept(); ok {
-		all = append(all, from)
-	}
+// upgrading returns the runs that start with the older version.
+func (s Series) upgrading() sequence {
+	s.upgrades = true
+	return withAllFaults("upgrades", s.Run)
+}
+
+// deploying returns the runs of the reference node's other deployments.
+func (s Series) deploying() sequence { return withAllFaults("deployments", s.Deployment) }
+
+// statesSource is the name of the [Enumeration] among a soak's sources.
+const statesSource = "crash states"
+
+// states returns the source of the enumeration, if that is or is not one of a cluster.
+func (s *Subject) states(ofCluster bool) soak.Source {
 	e := s.enumeration
-	if !e.available() || s.waitsForStorage() {
-		return all
+	if !e.available() || e.ofCluster != ofCluster || s.waitsForStorage() {
+		return soak.Source{}
 	}
-	states := soak.Source{Name: statesSource, Weight: e.weight, Opening: 1, Narrows: s.narrowsNewFailure()}
-	if s.lacksStates() {
-		states.Weight = max(e.weight, s.checklistWeight())
-	}
-	if states.Next = func(number int) (Run, error) { return e.next(number, s.record) }; e.brancher != nil && e.brancher.LosesResponses() {
-		states.Opening = len(s.record.Runs) + 1
-		return slices.Insert(all, 0, states)
-	}
-	return append(all, states)
+	next := func(number int) (Run, error) { return e.next(number, s.record) }
+	return soak.Source{Name: statesSource, Urgent: e.brancher != nil && e.brancher.LosesResponses(), Next: next}
 }

@@ -17,9 +17,9 @@ func TestTheOpeningHasEveryFaultAndDiskModel(t *testing.T) {
 				s.Options.Engine = history.Native
 			}
 			planned, disks := openingOf(t, s)
-			kinds, err := s.Kinds()
-			if missing := slices.DeleteFunc(kinds, func(kind string) bool { return planned[kind] }); err != nil || len(missing) > 0 {
-				t.Errorf("%s, seed %d: the opening lacks %v (%v)", cluster, seed, missing, err)
+			kinds := s.picker().Kinds()
+			if missing := slices.DeleteFunc(kinds, func(kind string) bool { return planned[kind] }); len(missing) > 0 {
+				t.Errorf("%s, seed %d: the opening lacks %v", cluster, seed, missing)
 			}
 			if got := slices.Sorted(maps.Keys(disks)); !slices.Equal(got, []string{"btrfs", "ext4", "xfs"}) {
 				t.Errorf("%s, seed %d: the power fails on %v", cluster, seed, got)

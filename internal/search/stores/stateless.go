@@ -25,7 +25,7 @@ func (s *Subject) waitsForStorage() bool {
 
 // followStorage changes the soak's faults if its runs have shown that the nodes do or do not write
 // files. It leaves them alone if the user has chosen them.
-func (s *Subject) followStorage() error {
+func (s *Subject) followStorage() (err error) {
 	r, o := s.record, &s.series.Options
 	stateless := r.Replication.IsStateless() && len(o.Nemesis) == 0 && !s.series.OnlyStates
 	if stateless == s.series.Stateless || s.enumeration.busy() {
@@ -37,15 +37,8 @@ func (s *Subject) followStorage() error {
 	} else {
 		*o = s.withDisk
 	}
-	system, err := runspec.FindSystem(o.System, o.Program)
-	if err != nil {
-		return err
-	}
-	kinds, err := s.series.Kinds()
-	if err != nil {
-		return err
-	}
-	r.Scope = s.scope(system, kinds)
+	kinds := s.series.picker().Kinds()
+	r.Scope = s.scope(kinds)
 	maps.DeleteFunc(r.Faults, func(kind string, proven bool) bool { return !proven && !slices.Contains(kinds, kind) })
 	r.Offer(kinds)
 	s.enumeration, err = s.series.Enumeration(&r.Enumeration, s.part)

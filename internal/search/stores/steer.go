@@ -8,8 +8,6 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
-	"rift/internal/search/ledger/finding"
-	"rift/workloads"
 )
 
 // A frequent failure wastes runs, and ends many before they can show a rarer one. So most runs
@@ -47,21 +45,6 @@ func (s *Subject) draw(from sequence) (run Run, err error) {
 	}
 	run.Source, run.Turn, run.RepeatsLater = from.name, turn, run.Test.Engine == history.Native
 	return run, err
-}
-
-// suspects returns the options that were switched on in all runs with some symptom.
-func (s *Subject) suspects() (names []string) {
-	on := make(map[finding.Symptom][][]string)
-	for _, r := range s.record.Runs {
-		for _, f := range r.Failures {
-			own := lists.Filter(slices.Collect(maps.Keys(r.Options)), func(name string) bool { return r.Options[name] == workloads.On })
-			on[f.Symptom] = append(on[f.Symptom], own)
-		}
-	}
-	for _, runs := range on {
-		names = lists.AddOnce(names, common(runs)...)
-	}
-	return names
 }
 
 // ineffective returns the kinds of fault that many runs have planned, and that never took effect.

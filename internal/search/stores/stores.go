@@ -15,7 +15,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"rift/harness"
 	"rift/harness/custom"
 	"rift/harness/history"
 	"rift/internal/base/cli/terminal"
@@ -24,7 +23,6 @@ import (
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
 	"rift/internal/search/soak/part"
-	"rift/internal/search/stores/corpus"
 	"rift/internal/search/stores/crashes"
 	"rift/internal/search/stores/pick"
 	"rift/internal/search/trial/runspec"
@@ -44,22 +42,20 @@ type Subject struct {
 	stale          bool           // the soak has learned something since they were listed
 	unfit          map[string]int // how often an item could not have a run
 	memory         memory
-	functions      functions // zero unless the program's are known
-	favoured       []string  // the items that reach changed code
 	hasStorms      bool
+	hasChains      bool
 	hasAbsence     bool            // the soak can have the run of [absenceSource]
 	doubtsFailover bool            // a run suggests that the store has none
 	sparesRoles    bool            // the store may keep its data in one of those
 	withDisk       runspec.Options // those of the series, while it is stateless
 	enumeration    *Enumeration    // nil in a search
 	boots          boots
-	corpus         *corpus.Corpus // nil without chains
-	hadBasics      bool           // see Owed
-	attempts       attempts       // of a gate
+	hadBasics      bool     // see Owed
+	attempts       attempts // of a gate
 
 	dir        string
 	log        *slog.Logger
-	aimed      map[string]int // how many runs each cell, item of a checklist or fault has had
+	aimed      map[string]int // how many runs each cell or item of a checklist has had
 	impossible map[ledger.Retry]bool
 	lastRetry  Run // it may not have begun
 }
@@ -74,8 +70,7 @@ func New(series Series, progress io.Writer) *Subject {
 
 // Build implements [soak.Subject]. The facts are the store's images.
 func (s *Subject) Build(ctx context.Context) (files, facts []string) {
-	o := s.series.Options
-	system, _ := runspec.FindSystem(o.System, o.Program) // the series is prepared
+	o, system := s.series.Options, s.series.System
 	if c, ok := system.(*custom.System); ok && s.series.usesLocalImages() {
 		_ = c.Provide(ctx, "docker", s.progress) // the runs report an error
 		facts = slices.Sorted(maps.Values(c.Images()))
@@ -97,10 +92,7 @@ func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
 		return plan, nil
 	}
 	s.dir, s.log = k.Dir, k.Log
-	system, err := runspec.FindSystem(s.series.Options.System, s.series.Options.Program)
-	if err != nil {
-		return plan, err
-	}
+	system := s.series.System
 	if s.enumeration, err = s.series.Enumeration(&r.Enumeration, k.Part); err != nil {
 		return plan, err
 	}
@@ -108,18 +100,15 @@ func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
 		s.sparesRoles = len(c.File().Spared()) > 0
 	}
 	s.openMemory(system.Name())
-	if err := s.listItems(); err != nil {
-		return plan, err
-	}
+	s.listItems()
 	_, err = s.series.absence(1, nil)
 	s.hasAbsence = err == nil && len(s.items) > 0
-	kinds, err := s.series.Kinds()
+	kinds := s.series.picker().Kinds()
 	if s.series.OnlyStates {
 		r.Workloads = nil // most are not meant to run
 		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return !crashes.IsCrash(kind) })
 	}
-	s.openCorpus(system)
-	if r.Scope = s.scope(system, kinds); len(r.Turns) == 0 { // an earlier release may not have recorded what its runs tried
+	if r.Scope = s.scope(kinds); len(r.Turns) == 0 { // an earlier release may not have recorded what its runs tried
 		r.Offer(kinds)
 		if plan.Required = r.Basic; len(s.series.Options.Nemesis) > 0 {
 			plan.Required = kinds
@@ -133,16 +122,17 @@ func (s *Subject) Begin(k *soak.Soak) (plan soak.Plan, err error) {
 			plan.Required = append(plan.Required, ledger.Failover)
 		}
 	}
-	if err = cmp.Or(err, s.followStorage()); s.series.Rounds != nil && err == nil {
+	if err = s.followStorage(); s.series.Rounds != nil && err == nil {
 		err = s.beginRounds(&plan)
 	} else if !s.series.Deployments && err == nil {
-		err = s.beginChange(&plan, system)
+		err = s.beginChange(&plan)
 	}
 	return plan, err
 }
 
 // beginChange prepares all that compares the build with others.
-func (s *Subject) beginChange(plan *soak.Plan, system harness.System) error {
+func (s *Subject) beginChange(plan *soak.Plan) error {
+	system := s.series.System
 	builds, base, err := s.series.builds()
 	if err != nil {
 		return err
@@ -158,13 +148,13 @@ func (s *Subject) beginChange(plan *soak.Plan, system harness.System) error {
 	if s.series.Options.Engine == history.Native {
 		s.openFunctions(system.Name(), program, baseProgram)
 	}
-	plan.RunOf = func(t history.Test) (*Run, error) { return s.series.runOf(t, builds.Own) }
+	plan.RunOf = func(t history.Test) (Run, error) { return s.series.runOf(t, builds.Own) }
 	plan.Rechecks, err = s.rechecks(builds.Own)
 	return err
 }
 
 // Sources implements [soak.Subject].
-func (s *Subject) Sources() (all []soak.Source) {
+func (s *Subject) Sources() []soak.Source {
 	if s.record.IsSearch() {
 		return []soak.Source{{Next: s.series.Run}}
 	}
@@ -173,41 +163,29 @@ func (s *Subject) Sources() (all []soak.Source) {
 	}
 	if s.simulatesNext() {
 		return []soak.Source{{Name: roundsSource, Next: func(int) (Run, error) {
-			run, err := s.draw(sequence{name: roundsSource, run: withAllFaults(s.series.Rounds.Run)})
+			run, err := s.draw(withAllFaults(roundsSource, s.series.Rounds.Run))
 			run.RepeatsLater = false
 			return run, err
 		}}}
 	}
 	if s.owesLastRun() && s.needsAbsence() {
 		return []soak.Source{s.absence(s.record.Untried())}
+	} else if s.owesLastRun() {
+		return []soak.Source{{Name: basicStyle, Next: func(number int) (Run, error) { return s.series.Basics(number, s.record.Untried()) }}}
 	}
-	if s.owesLastRun() {
-		return []soak.Source{{Name: basicStyle, Next: func(number int) (Run, error) {
-			run, err := s.series.Basics(number, s.record.Untried())
-			run.RepeatsLater = run.Test.Engine == history.Native
-			return run, err
-		}}}
+	if s.stale || s.record.Replication != s.series.Learned {
+		s.listItems()
+		s.record.Scope.Hits, s.record.Scope.Unhit = s.hits()
 	}
-	all = s.searchSources()
-	opening := soak.Opening(all, s.record.Runs)
-	if from, ok := s.retries(opening); ok {
-		all = append(all, from)
-	}
-	if from, ok := s.checklists(opening); ok {
-		all = append(all, from)
-	}
-	if from, ok := s.untried(opening); ok {
-		all = append(all, from)
-	}
-	return all
+	return s.searchSources()
 }
 
-// owesLastRun reports whether the next run is the last that --runs allows, and a cluster
+// owesLastRun reports whether the next run is the last that --runs allows, and the soak
 // still lacks some evidence. Its opening keeps the kinds of fault apart, and so takes several runs.
 // WebAssembly nodes have no opening, and their runs must not depend on which ones have ended.
 func (s *Subject) owesLastRun() bool {
 	r := s.record
-	lacksKind := r.Wanted > 1 && r.Scope.Nodes > 1 && len(s.items) > 0 && slices.ContainsFunc(r.Untried(), func(name string) bool { return slices.Contains(r.Scope.Kinds, name) })
+	lacksKind := r.Wanted > 1 && len(s.items) > 0 && slices.ContainsFunc(r.Untried(), func(name string) bool { return slices.Contains(r.Scope.Kinds, name) })
 	if s.series.OnWasm() || r.Flags["part"] != "" || !slices.Contains(r.Required, ledger.Failover) && !lacksKind {
 		return false
 	}
@@ -227,14 +205,6 @@ func (s *Subject) Again(was ledger.Run) (run Run, err error) {
 		}
 	case was.Source == cellsSource:
 		return s.series.aimed(pick.Aim{Workload: was.Workload, Group: nemesis.EachFault, Kinds: was.Faults}, was.Style, s.part.Number(was.Turn))
-	case was.Source == untriedSource:
-		if series, err := s.series.having(was.Style); err == nil {
-			return series.alone(was.Number, was.Style)
-		}
-	case was.Source == keptSource:
-		if from, ok := s.kept(); ok {
-			return from.Next(was.Number)
-		}
 	case was.Style == basicStyle:
 		return s.series.Basics(was.Number, slices.Concat(was.Faults, s.record.Untried()))
 	case was.Source == statesSource && s.enumeration.available():
@@ -269,20 +239,4 @@ func (s *Subject) Owed(number int) (Run, error) {
 	}
 	s.hadBasics = true
 	return s.series.Basics(number, s.record.Untried())
-}
-
-// narrowsNewFailure reports whether the enumeration is looking for the state behind a failure that
-// has not been shrunk. That is part of shrinking it, so it goes before all but the opening runs.
-func (s *Subject) narrowsNewFailure() bool {
-	if !s.enumeration.narrowing() {
-		return false
-	}
-	for _, run := range slices.Backward(s.record.Runs) {
-		if run.States > 0 && run.Outcome == ledger.OutcomeInvalid {
-			return slices.ContainsFunc(s.record.Failures, func(g ledger.Group) bool {
-				return g.Example.Shrunk == "" && slices.Contains(g.Runs, run.Number)
-			})
-		}
-	}
-	return false
 }

@@ -160,7 +160,7 @@ func (s *server) run(ctx context.Context, t request) (Outcome, error) {
 		return r.Make(ctx, spec)
 	}
 	r.OnSimulated = func(t time.Duration) { _ = s.respond(response{Progress: fmt.Sprintf("%.1fs simulated", t.Seconds())}) } // likewise
-	r.Snapshots, r.HasSiblings, r.Confirms = &s.snapshots, t.HasSiblings || t.Scratch != "" && !t.Alone, t.Confirm
+	r.Snapshots, r.HasSiblings, r.Confirms, r.UsualWork = &s.snapshots, t.HasSiblings || t.Scratch != "" && !t.Alone, t.Confirm, t.UsualWork
 	if r.Read = &s.read; t.InMemory {
 		return r.InMemory(ctx, spec, t.ListsDisks)
 	}

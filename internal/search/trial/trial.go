@@ -10,6 +10,7 @@ package trial
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"rift/checker"
 	"rift/harness/history"
@@ -51,6 +52,7 @@ type Trial struct {
 	// The worker saves a run that is not kept, unless it is Alone. It saves a kept one if it
 	// HasSiblings: later trials that are the same for a while.
 	Alone, HasSiblings bool
+	UsualWork          time.Duration // see [native.Job]
 
 	// Screen means that the test of a command runs in memory first. If it passes there, it usually
 	// does not run again, and then has no directory even if it has a Store.

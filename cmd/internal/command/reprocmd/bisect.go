@@ -12,13 +12,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"rift/checker"
 	"rift/cmd/internal/command"
 	"rift/harness/history"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
 	"rift/internal/search/change"
+	"rift/internal/search/fix"
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/trial"
@@ -101,9 +101,9 @@ func (a app) bisect(ctx context.Context, dir string, o bisectFlags) error {
 		return cmp.Or(err, ctx.Err())
 	case err != nil:
 		a.Exit, result.Reason = exitSkip, "? SKIP  "+err.Error()
-	case result.Verdict == checker.Valid:
+	case result.Outcome == fix.Fixed:
 		result.Reason = "✓ GOOD  " + result.Reason
-	case result.Verdict == checker.Invalid:
+	case result.Outcome == fix.NotFixed:
 		a.Exit, result.Reason = command.ExitInvalid, "✗ BAD  "+result.Reason
 	default:
 		a.Exit, result.Reason = exitSkip, "? SKIP  "+result.Reason
@@ -134,7 +134,7 @@ func (o bisectFlags) measure(ctx context.Context, pool *trial.Pool, run *history
 }
 
 // testCommit builds the checkout, and runs a reproducer on it.
-func (a app) testCommit(ctx context.Context, pool *trial.Pool, run *history.Run, r ledger.Reproducer, o bisectFlags) (result change.Result, err error) {
+func (a app) testCommit(ctx context.Context, pool *trial.Pool, run *history.Run, r ledger.Reproducer, o bisectFlags) (result fix.Result, err error) {
 	began := time.Now().Add(-time.Second) // file times are coarse
 	if len(o.build) > 0 {
 		build := exec.CommandContext(ctx, o.build[0], o.build[1:]...)

@@ -78,9 +78,9 @@ func (a app) soakCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "soak [SYSTEM | -- COMMAND]",
 		Short: "Search a store or a command for bugs, and list each with its cause",
-		Long: `Runs tests for an hour, or until --time or --runs is reached. It begins with
-failovers, and with every kind of fault. Then it tries crash states, and random
-workloads, faults and settings, and prefers what keeps showing something new. It
+		Long: `Runs tests for an hour, or until --time or --runs is reached. In short runs, it
+tries every kind of fault, each workload, both ends of each setting, crash states
+and storms of faults. It then injects faults into each kind of the store's work. It
 says which guarantees held, and lists one finding for each cause of a failure.
 
 Your store runs in the simulation, on all cores, if this machine can do that, and

@@ -96,7 +96,7 @@ func TestEveryUseAnswersAlikeOnTheSameBuilds(t *testing.T) {
 			p.check(err)
 			r.Rate = tally.Tally{Failed: 6, Tries: 6}
 			result, err := change.Check(ctx, pool, r, b, need)
-			return result.Verdict.String(), err
+			return result.Outcome.Verdict().String(), err
 		}
 	}
 	uses := []struct {

@@ -16,8 +16,9 @@ import (
 	"rift/internal/search/trial/runspec"
 )
 
-// nightRuns is about how many runs `rift soak --time 8h` has.
-const nightRuns = 600
+// nightRuns is about how many runs `rift soak --time 8h` has, and one in otherEvery is of another
+// deployment than the plain node.
+const nightRuns, otherEvery = 600, 5
 
 // night returns the runs of a night's soak with default settings, except for their length.
 func night(seed int64, length time.Duration) ([]soak.Run, error) {
@@ -31,10 +32,14 @@ func night(seed int64, length time.Duration) ([]soak.Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	series := stores.Series{Series: pick.Series{Options: flags.Options, Workloads: runspec.WorkloadsOf(system), Cluster: "local"}, Deployments: true}
+	series := stores.Series{Series: pick.Series{Options: flags.Options, System: system, Workloads: runspec.WorkloadsOf(system), Cluster: "local"}, Deployments: true}
 	runs := make([]soak.Run, nightRuns)
 	for i := range runs {
-		if runs[i], err = series.Run(i + 1); err != nil {
+		next, n := series.Run, i+1-i/otherEvery
+		if (i+1)%otherEvery == 0 {
+			next, n = series.Deployment, (i+1)/otherEvery
+		}
+		if runs[i], err = next(n); err != nil {
 			return nil, fmt.Errorf("run %d: %w", i+1, err)
 		}
 	}

@@ -1,7 +1,6 @@
 package failures
 
 import (
-	"encoding/json"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -32,11 +31,10 @@ func TestAWrongFixIsNotConfirmed(t *testing.T) {
 		p.build("new", c.changes)
 		p.expect(c.want, c.mention, "replay", p.run, "--bin", "./new")
 	}
-	record, err := fix.ReadRecord(filepath.Join(p.dir, p.run))
-	if err != nil || record.Old.Bug == nil || record.Result.Outcome != fix.Unknown {
-		t.Fatalf("the record is %+v: %v", record, err)
+	if record := fix.ReadRecord(filepath.Join(p.dir, p.run)); record.Result.Outcome != fix.Unknown {
+		t.Fatalf("the record is %+v", record)
 	}
-	p.expect(e2e.ExitUnknown, "the new build never got as far as", "regress", p.saveCase(record.Old.Bug), "--bin", "./new")
+	p.expect(e2e.ExitUnknown, "the new build never got as far as", "regress", p.saveCase(true), "--bin", "./new")
 }
 
 func TestALongerTimeoutIsNoFix(t *testing.T) {
@@ -52,7 +50,7 @@ func TestACaseOfAnEarlierReleaseFindsAMovedBug(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	p := newProject(t, "delete-first")
-	path := p.saveCase(nil)
+	path := p.saveCase(false)
 	for _, changes := range []string{"other-names", "keep-backup"} {
 		p.build("kv", changes)
 		p.expect(e2e.ExitValid, "INVALID", printedArgs(t, p.expect(e2e.ExitInvalid, "directory store/", "regress", path), "report")...)
@@ -61,13 +59,22 @@ func TestACaseOfAnEarlierReleaseFindsAMovedBug(t *testing.T) {
 
 // saveCase saves the case that guards against the project's bug, without the runs that rift adopt
 // takes to confirm a fix. It returns the case's path.
-func (p project) saveCase(bug json.RawMessage) string {
+func (p project) saveCase(describesBug bool) string {
 	p.t.Helper()
 	run, s, err := runspec.Load(filepath.Join(p.dir, p.run), "")
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	c := regression.Case{Test: run.Test, Fixed: finding.Wants(run, judge.Run(p.t.Context(), run, s.Workload)), Tries: 6, Bug: bug}
+	c := regression.Case{Test: run.Test, Fixed: finding.Wants(run, judge.Run(p.t.Context(), run, s.Workload)), Tries: 6}
+	if describesBug {
+		subject, err := regression.SubjectOf(p.t.Context(), nil, run.Test, c.Fixed, nil)
+		if err == nil {
+			_, c.Bug, err = fix.Measure(p.t.Context(), nil, run, subject, nil, 0, nil)
+		}
+		if err != nil {
+			p.t.Fatal(err)
+		}
+	}
 	c.Test.SystemFile = "kv.yaml"
 	path := filepath.Join(p.dir, "case.json")
 	if err := history.WriteJSON(path, c); err != nil {

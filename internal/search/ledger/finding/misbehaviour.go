@@ -69,7 +69,7 @@ func decisiveLine(run *history.Run, a checker.Anomaly) string {
 	const recent, width = 200, 300
 	var lines []string
 	if a.Kind == plainExit { // its log continues after the restart
-		lines = a.Steps
+		lines = slices.Clone(a.Steps)
 	} else {
 		for _, log := range logline.Read(run) {
 			if a.Node == "" || a.Node == log.Node {
@@ -77,12 +77,8 @@ func decisiveLine(run *history.Run, a checker.Anomaly) string {
 			}
 		}
 	}
-	for _, pattern := range alarming {
-		for _, line := range slices.Backward(lines) {
-			if pattern.MatchString(line) {
-				return prose.Clip(line, width)
-			}
-		}
+	if slices.Reverse(lines); len(lines) == 0 {
+		return ""
 	}
-	return ""
+	return prose.Clip(slices.MinFunc(lines, func(a, b string) int { return Line{Text: a}.calm() - Line{Text: b}.calm() }), width)
 }

@@ -38,37 +38,22 @@ func OfFix(build, control Tally) Answer {
 
 // OfBase is the rule for the base of a change, whose control is the changed build. The base needs
 // about as many failures as the change, since a single one may be that of an old bug with the same
-// symptom.
-func OfBase(base, changed Tally) Answer {
+// symptom. If no further tries can follow, it is enough that the change has not clearly more.
+func OfBase(base, changed Tally, last bool) Answer {
 	// maxChance is how likely it may be that two equal builds differ as much as a change that gets
 	// the blame. Few old failures get that far, since most recur with the same seed.
 	const maxChance = 5e-4
-	ratio := growth(base, changed)
+	const clearly = 4 // the factor by which a change must have raised the rate of an old failure
+	ratio := float64(changed.Failed*base.Tries) / float64(max(1, base.Failed*changed.Tries))
 	switch differs := chance(base, changed) <= maxChance; {
 	case differs && base.Failed == 0:
 		return Absent
 	case differs && ratio >= clearly:
 		return Rarer
-	case base.Failed > 0 && ratio <= float64(base.Failed) && ratio < clearly:
+	case base.Failed > 0 && ratio < clearly && (last || ratio <= float64(base.Failed)):
 		return Present
 	}
 	return Undecided
-}
-
-// OfBaseAtLast is like [OfBase], once there is no time for more tries. A base that has failed then
-// has the failure, unless the change seems to have it clearly more often.
-func OfBaseAtLast(base, changed Tally) Answer {
-	if base.Failed > 0 && growth(base, changed) < clearly {
-		return Present
-	}
-	return OfBase(base, changed)
-}
-
-// clearly is the factor by which a change must have raised the rate of an old failure.
-const clearly = 4
-
-func growth(base, changed Tally) float64 {
-	return float64(changed.Failed*base.Tries) / float64(max(1, base.Failed*changed.Tries))
 }
 
 // OfCause is the rule for runs that leave out some faults, whose control has them all. Four failing

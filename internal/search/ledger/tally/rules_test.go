@@ -9,7 +9,9 @@ func try(r *rand.Rand, t *Tally, chance float64) {
 	t.Add(map[bool]Result{true: Failed, false: Passed}[r.Float64() < chance])
 }
 
-var rules = map[string]Rule{"fix": OfFix, "base": OfBase, "cause": OfCause, "recheck": ByOdds(0, 1000), "bisection": ByOdds(500, 1000)}
+func ofBase(base, changed Tally) Answer { return OfBase(base, changed, false) }
+
+var rules = map[string]Rule{"fix": OfFix, "base": ofBase, "cause": OfCause, "recheck": ByOdds(0, 1000), "bisection": ByOdds(500, 1000)}
 
 func TestNoRuleAnswersWithoutEvidence(t *testing.T) {
 	const most = 24
@@ -54,11 +56,11 @@ func TestComparisonsOfBuildsWithKnownRates(t *testing.T) {
 		got := make(map[Answer]int)
 		for range rounds {
 			var changed, base Tally
-			for changed.Tries < limit && OfBase(base, changed) == Undecided {
+			for changed.Tries < limit && ofBase(base, changed) == Undecided {
 				try(r, &changed, c.changed)
 				try(r, &base, c.base)
 			}
-			got[OfBase(base, changed)]++
+			got[ofBase(base, changed)]++
 		}
 		blamed, excused := got[Absent]+got[Rarer], got[Present]
 		if blamed < c.leastBlamed || blamed > c.mostBlamed || excused > c.mostExcused || c.changed > 0 && c.changed == c.base && excused < rounds*99/100 {
@@ -99,7 +101,7 @@ func TestABisectionDoesNotBlameACommitForARarerBug(t *testing.T) {
 
 func TestTheLastAnswerNeedsAFailureOfTheBaseAndASimilarRate(t *testing.T) {
 	for failed, want := range map[[2]int]Answer{{1, 3}: Present, {0, 0}: Undecided, {0, 3}: Undecided, {1, 4}: Undecided, {1, 20}: Rarer, {0, 20}: Absent} {
-		if got := OfBaseAtLast(Tally{Failed: failed[0], Tries: 25}, Tally{Failed: failed[1], Tries: 25}); got != want {
+		if got := OfBase(Tally{Failed: failed[0], Tries: 25}, Tally{Failed: failed[1], Tries: 25}, true); got != want {
 			t.Errorf("%d and %d failures in 25 tries give %d, want %d", failed[0], failed[1], got, want)
 		}
 	}

@@ -86,8 +86,8 @@ func (b Branch) Share(run *history.Run, later []Branch) {
 	}
 }
 
-// maxBranches limits a group.
-const maxBranches = 96
+// maxBranches limits a group, and clusterBranches one of a cluster.
+const maxBranches, clusterBranches = 96, 6
 
 // branchLoad is how much of a recording costs as much as a typical branch.
 const branchLoad = 200 * time.Millisecond
@@ -129,6 +129,10 @@ func (b *Brancher) Next() (group []Branch) {
 		return []Branch{{Options: setup.recording(first.record.Problem == ""), Records: true, AtRequest: setup.requests, Brief: brief, key: first.key()}}
 	}
 	tasks = slices.DeleteFunc(tasks, func(t task) bool { return t.setup != first.setup || t.rank > first.rank })
+	if setup.HasPeers() && !setup.requests { // its few branches would all be at its frequent calls
+		tasks = lists.Filter(tasks, func(t task) bool { return t.point != nil })
+		tasks = lists.InTurns(tasks, func(t task) string { return t.point.Call })[:min(len(tasks), clusterBranches)]
+	}
 	tasks = tasks[:min(len(tasks), maxBranches)]
 	slices.SortStableFunc(tasks, func(a, b task) int { return cmp.Compare(a.leavesAt(), b.leavesAt()) })
 	for _, t := range tasks {

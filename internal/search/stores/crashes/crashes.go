@@ -64,12 +64,6 @@ type Run struct {
 	States  int             // how many it tries; 0 if it records a setup
 }
 
-// Narrowing reports whether the next run looks for the state behind a violation.
-func (p *Planner) Narrowing() bool {
-	tasks := p.tasks()
-	return len(tasks) > 0 && tasks[0].narrows()
-}
-
 // Finished reports whether no run is left.
 func (p *Planner) Finished() bool { return len(p.tasks()) == 0 }
 

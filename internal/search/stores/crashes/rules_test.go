@@ -97,7 +97,7 @@ var questions = map[string]func(io.Writer, scenario, []Setup){
 				fmt.Fprint(w, s.Planned, " ")
 			}
 		}
-		fmt.Fprintf(w, "planned: %d states, time %s, narrowing %t\n%s", run.States, run.Options.Time, p.Narrowing(), run.Options.Plan)
+		fmt.Fprintf(w, "planned: %d states, time %s, narrowing %t\n%s", run.States, run.Options.Time, len(p.tasks()) > 0 && p.tasks()[0].narrows(), run.Options.Plan)
 	},
 	"learn.txt": func(w io.Writer, c scenario, setups []Setup) {
 		p := c.planner(setups)

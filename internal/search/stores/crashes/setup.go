@@ -194,9 +194,7 @@ func (b *builder) add(o runspec.Options, differs difference, suffix string, quie
 		s.rank++ // the disk that differs most from the default can leave most of its states too
 	}
 	s.chooseFaults(spec, b.user.Nemesis)
-	if system, ok := b.system.(interface{ Unpromised(history.Test) []string }); ok && !b.only && slices.Contains(s.kinds, kill) {
-		s.killsOnly = slices.Contains(system.Unpromised(spec.Test), string(faultclass.Power))
-	}
+	s.killsOnly = !b.only && slices.Contains(s.kinds, kill) && runspec.Unpromised(b.system, spec.Test.Options).Has(faultclass.Power)
 	if differs == inDisk && s.killsOnly {
 		return
 	}

@@ -16,16 +16,10 @@ import (
 type search struct {
 	*Subject
 	calm  Work // see spared
-	queue []variation
+	queue []fix.Variation
 	// survived has the steps at which a fault was aimed, and whether one hit it in a passing run.
 	survived map[Step]bool
-	derived  map[derivedMove]bool
-}
-
-// A derivedMove identifies a move that has been derived from another, whatever its occurrence.
-type derivedMove struct {
-	fault int
-	what  string
+	derived  map[string]bool // the moves that were derived from others, whatever their occurrence
 }
 
 // Around implements [fix.Subject].
@@ -37,7 +31,7 @@ func (t *Subject) Around(ctx context.Context, b *trial.Build, own *history.Run) 
 	if err != nil {
 		return nil, err
 	}
-	s := &search{t, workAt(work.calm), slices.Concat(t.longer(), t.anywhere()), make(map[Step]bool), make(map[derivedMove]bool)}
+	s := &search{t, workAt(work.calm), slices.Concat(t.longer(), t.anywhere()), make(map[Step]bool), make(map[string]bool)}
 	s.add(t.firstMoves(work)...)
 	return s, nil
 }
@@ -48,7 +42,7 @@ func (s *search) Next() (fix.Variation, bool) {
 	}
 	v := s.queue[0]
 	s.queue = s.queue[1:]
-	return fix.Variation{Test: v.test, What: v.what, Learn: func(made trial.Outcome, r tally.Result) { s.learn(v, made, r) }}, true
+	return v, true
 }
 
 func (s *search) Left() (n int, untested string) {
@@ -63,22 +57,20 @@ func (s *search) add(moves ...move) {
 	for _, m := range moves {
 		v, err := s.moved(m)
 		if err == nil {
-			_, err = replay.Of(v.test, *s.new).Spec()
+			_, err = replay.Of(v.Test, *s.new).Spec()
 		}
-		key := derivedMove{m.plan[m.index].ID, v.what}
+		key := fmt.Sprint(m.plan[m.index].ID, v.What)
 		if err != nil || m.derived && s.derived[key] {
 			continue
 		}
+		v.Learn = func(made trial.Outcome, r tally.Result) { s.learn(m, made, r) }
 		s.queue, s.derived[key] = append(s.queue, v), s.derived[key] || m.derived
 	}
 }
 
-// learn queues the variations that follow from the outcome of one.
-func (s *search) learn(v variation, made trial.Outcome, result tally.Result) {
-	if v.move == nil {
-		return
-	}
-	m, step := *v.move, stepAt(v.move.point.CrashPoint)
+// learn queues the variations that follow from the outcome of a move.
+func (s *search) learn(m move, made trial.Outcome, result tally.Result) {
+	step := stepAt(m.point.CrashPoint)
 	e, reached := m.reached(made.Run)
 	s.survived[step] = s.survived[step] || reached && result == tally.Passed
 	switch {

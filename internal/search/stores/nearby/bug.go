@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/history/injection"
 	"rift/internal/search/ledger/finding"
 	"rift/nemesis/lossyfs"
 )
@@ -45,7 +46,7 @@ func (b *Bug) hit(f history.PlannedFault) Hit {
 
 // hitsOf returns where the faults of a run hit, as far as they met file calls.
 func hitsOf(run *history.Run) (all []Hit) {
-	for _, e := range effective(run) {
+	for _, e := range injection.Effective(run.Evidence) {
 		if e.Event == nil || e.Event.Point.Call == "" {
 			continue
 		}

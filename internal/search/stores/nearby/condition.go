@@ -6,6 +6,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
+	"rift/internal/history/injection"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/replay"
 )
@@ -31,8 +32,10 @@ func (c Condition) missed() string {
 		return "woke a thread late"
 	case c.Held != "":
 		return "had a thread held in " + c.Held
+	case c.Fault == "" && c.Step.Stage == history.StageServing: // the description of a step leaves that out
+		return "got as far as " + c.Step.String() + " while it served"
 	case c.Fault == "":
-		return "got as far as " + c.Step.String() + whileServing(c.Step)
+		return "got as far as " + c.Step.String()
 	case c.Fault == anyFault:
 		return "got any of the faults"
 	case c.Step != Step{}:
@@ -43,20 +46,12 @@ func (c Condition) missed() string {
 	return "got the " + c.Fault + " fault"
 }
 
-// whileServing names the stage that the description of a step leaves out.
-func whileServing(s Step) string {
-	if s.Stage == history.StageServing {
-		return " while it served"
-	}
-	return ""
-}
-
 // conditionsOf returns the conditions that a run has met: its steps, the rarest first, and then its
 // faults and holds. Steps count while the nodes serve, and in the stages in which a fault hit.
 func conditionsOf(run *history.Run) (all []Condition) {
 	var others []Condition
 	stages := []string{history.StageServing}
-	for _, e := range effective(run) {
+	for _, e := range injection.Effective(run.Evidence) {
 		others = append(others, Condition{Fault: e.Kind})
 		t := finding.Planned(run, e).Trigger
 		switch {
@@ -79,19 +74,6 @@ func conditionsOf(run *history.Run) (all []Condition) {
 		}
 	}
 	return lists.AddOnce(all, others...)
-}
-
-// effective returns the evidence of the injections in a run that took effect.
-func effective(run *history.Run) (all []history.Evidence) {
-	for _, e := range run.Evidence {
-		metLater := func(heal history.Evidence) bool {
-			return heal.Fault == e.Fault && heal.Step == history.StepHeal && !heal.Unmet
-		}
-		if e.Step == history.StepInject && !e.Skipped && (!e.Unmet || slices.ContainsFunc(run.Evidence, metLater)) {
-			all = append(all, e)
-		}
-	}
-	return all
 }
 
 // meets reports whether a run of the new build with some conditions has met one that the bug needs,

@@ -1,12 +1,12 @@
 package nearby
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
+	"rift/internal/history/injection"
 	"rift/nemesis/lossyfs"
 )
 
@@ -47,17 +47,11 @@ func (t *Subject) firstMoves(s survey) []move {
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Or(a.rank-b.rank, syncsFirst(a.point)-syncsFirst(b.point)) })
+	// Just before a sync, the most is at stake, and most fixes add or move one.
+	isSync := func(r ranked) bool { return r.point.Call == lossyfs.CallSync }
+	all = append(lists.Filter(all, isSync), slices.DeleteFunc(all, isSync)...)
+	slices.SortStableFunc(all, func(a, b ranked) int { return a.rank - b.rank })
 	return lists.Map(all, func(r ranked) move { return r.move })
-}
-
-// syncsFirst orders crash points. Just before a sync, the most is at stake, and most fixes add or
-// move one.
-func syncsFirst(p history.PointCount) int {
-	if p.Call == lossyfs.CallSync {
-		return 0
-	}
-	return 1
 }
 
 // distinct reports whether a crash at a point can leave another state than one before the next
@@ -165,7 +159,7 @@ func (t *Subject) alone(index int) (m move) {
 
 // reached returns the evidence of the moved fault in a run, if it hit its crash point.
 func (m move) reached(run *history.Run) (history.Evidence, bool) {
-	return lists.Find(effective(run), func(e history.Evidence) bool {
+	return lists.Find(injection.Effective(run.Evidence), func(e history.Evidence) bool {
 		return e.Kind == m.as.Kind && e.Event != nil && !e.Event.Nearest && e.Event.Point == m.point.CrashPoint
 	})
 }

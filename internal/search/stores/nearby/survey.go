@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/history/injection"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
@@ -30,7 +31,7 @@ func (s survey) points() history.CrashPoints { return s.own.Points.Merge(s.calm)
 // only after that fault, on a file that is part of its usual work. The bug does not need it.
 func (s survey) cleansUp(step Step) bool {
 	var last time.Duration
-	for _, e := range effective(s.own) {
+	for _, e := range injection.Effective(s.own.Evidence) {
 		last = max(last, e.Time)
 	}
 	calm := workAt(s.calm)

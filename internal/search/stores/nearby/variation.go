@@ -9,6 +9,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/diskmodel"
+	"rift/internal/search/fix"
 	"rift/internal/search/replay"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
@@ -29,13 +30,6 @@ func crashes(f history.PlannedFault) bool { return f.Kind == kill || f.Kind == p
 
 func movable(f history.PlannedFault) bool {
 	return crashes(f) || f.Kind == diskFull || f.Kind == diskError && f.Args["op"] != "read"
-}
-
-// A variation is a test with faults around those of the bug.
-type variation struct {
-	test history.Test
-	what string // how it differs: `with the kill fault before renaming "a"`
-	move *move  // nil unless it moves a fault to a crash point
 }
 
 // Timing implements [fix.Subject].
@@ -65,7 +59,7 @@ func (t *Subject) NewPlan(turn int) string {
 
 // longer returns variations whose faults last longer. Shrinking leaves each fault as short as it
 // can be, so a longer timeout or another retry would pass for a fix.
-func (t *Subject) longer() (all []variation) {
+func (t *Subject) longer() (all []fix.Variation) {
 	lasts := func(f history.PlannedFault) bool {
 		kind, err := nemesis.Find(f.Kind)
 		change := slices.Contains(kind.Effects, history.EffectChange) || slices.Contains(kind.Effects, history.EffectAdmin)
@@ -79,7 +73,7 @@ func (t *Subject) longer() (all []variation) {
 		changed := t.with(faults)
 		changed.Time += total
 		if changed, err := replay.Neighbour(changed, ownLoad(n)); err == nil {
-			all = append(all, variation{test: changed, what: fmt.Sprintf("with faults that last %s longer", extra)})
+			all = append(all, fix.Variation{Test: changed, What: fmt.Sprintf("with faults that last %s longer", extra)})
 		}
 	}
 	return all
@@ -110,7 +104,7 @@ func extended(plan []history.PlannedFault, some func(history.PlannedFault) bool,
 
 // anywhere returns variations that hold threads anywhere, if the test names the places. A change
 // may move a race into another function.
-func (t *Subject) anywhere() (all []variation) {
+func (t *Subject) anywhere() (all []fix.Variation) {
 	const tries, minTime = 10, 2 * time.Second
 	if !t.pattern.NamesHolds() {
 		return nil
@@ -119,7 +113,7 @@ func (t *Subject) anywhere() (all []variation) {
 	changed.Holds, changed.Time = []string{history.AllHolds}, max(changed.Time, history.Duration(minTime))
 	for n := range tries {
 		if changed, err := replay.Neighbour(changed, ownLoad(n)); err == nil {
-			all = append(all, variation{test: changed, what: "with threads held in other places"})
+			all = append(all, fix.Variation{Test: changed, What: "with threads held in other places"})
 		}
 	}
 	return all
@@ -143,7 +137,7 @@ type move struct {
 }
 
 // moved returns the variation for a move.
-func (t *Subject) moved(m move) (variation, error) {
+func (t *Subject) moved(m move) (fix.Variation, error) {
 	const stall = history.Duration(50 * time.Millisecond)
 	faults := slices.Clone(m.plan)
 	f, p := &faults[m.index], m.point.CrashPoint
@@ -171,7 +165,7 @@ func (t *Subject) moved(m move) (variation, error) {
 	for _, name := range slices.Sorted(maps.Keys(f.Args)) {
 		what += fmt.Sprintf(" %s=%s", name, f.Args[name])
 	}
-	return variation{changed, fmt.Sprintf("with the %s %s", what, p), &m}, err
+	return fix.Variation{Test: changed, What: fmt.Sprintf("with the %s %s", what, p)}, err
 }
 
 // atCall returns a movable fault in the form that hits one call.

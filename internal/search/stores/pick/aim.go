@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/history/lastwrite"
 	"rift/internal/search/trial/runspec"
@@ -15,7 +14,7 @@ import (
 )
 
 // MaxNodes returns the size of the largest cluster in the series.
-func (s Series) MaxNodes(system harness.System) int { return s.largest(system).Nodes }
+func (s Series) MaxNodes() int { return s.largest().Nodes }
 
 // An Aim describes a short run for some items of a checklist.
 type Aim struct {
@@ -36,14 +35,10 @@ type Aim struct {
 
 // Aimed returns the options of the run for an aim.
 func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
-	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
-	if err != nil {
-		return runspec.Options{}, err
-	}
 	const usualNodes, longestFactor, lagTime, absenceTime = 3, 4, 15 * time.Second, 105 * time.Second
 	factor := time.Duration(min(a.Attempts+1, longestFactor))
 	st := &style{
-		name: "aimed", faults: a.faults, scenarios: true, minNodes: min(usualNodes, s.MaxNodes(system)), maxNodes: usualNodes, loads: briefLoad,
+		name: "aimed", faults: a.faults, scenarios: true, minNodes: min(usualNodes, s.MaxNodes()), maxNodes: usualNodes, loads: briefLoad,
 		lengths: weights[time.Duration]{{1, factor * portionLength(len(a.Kinds))}}, thresholds: weights[thresholds]{{1, lowLimits}},
 	}
 	t := turn{workload: a.Workload}
@@ -64,13 +59,10 @@ func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
 	case a.Group == nemesis.FailingDisks:
 		st.thresholds[0].value = usualLimits
 	}
-	switch {
-	case a.Workload == history.OwnWorkload && !st.idle:
+	if a.Workload == history.OwnWorkload && !st.idle {
 		st.loads = applicationLoad
-	case a.Workload == history.TemplatesWorkload:
-		st.loads = commandLoad
 	}
-	o, name := s.configure(st, t, system, seed)
+	o, name := s.configure(st, t, seed)
 	if name == "" {
 		return o, fmt.Errorf("workload %s cannot run with the faults %s", a.Workload, strings.Join(a.Kinds, ", "))
 	}
@@ -87,7 +79,7 @@ const lastCrashes = 16
 // that repeats its only fault. Each repetition waits until the store serves again.
 func (s Series) withLastWrites(o runspec.Options, times int) runspec.Options {
 	if w, _ := runspec.FindWorkload(o.Workload); slices.ContainsFunc(w.Options, func(o history.Option) bool { return o.Name == lastwrite.Option }) {
-		o = withDefaults(o, map[string]string{lastwrite.Option: lastwrite.InTurn})
+		o = o.WithDefaults(map[string]string{lastwrite.Option: lastwrite.InTurn})
 	}
 	kind, targets, _ := strings.Cut(o.Nemesis[1], ":")
 	target, _, _ := strings.Cut(cmp.Or(targets, nemesis.One), "+")

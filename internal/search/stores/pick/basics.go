@@ -10,49 +10,41 @@ import (
 )
 
 // candidates returns the options of the largest run, and the faults that it can have.
-func (s Series) candidates() (runspec.Options, []string, error) {
-	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
-	if err != nil {
-		return runspec.Options{}, nil, err
-	}
-	o := s.largest(system)
+func (s Series) candidates() (runspec.Options, []string) {
+	o := s.largest()
 	spec, _ := runspec.New(o.WithoutUnfit(s.Options.Set, s.Cluster)) // without a test there are no candidates
-	return o, lists.Filter(spec.Test.Nemesis, func(candidate string) bool { return !s.Stateless || !needsFiles(candidate) }), nil
+	return o, lists.Filter(spec.Test.Nemesis, func(candidate string) bool { return !s.Stateless || !needsFiles(candidate) })
 }
 
 // Kinds returns the kinds of fault that the runs pick from.
-func (s Series) Kinds() (kinds []string, err error) {
-	_, candidates, err := s.candidates()
+func (s Series) Kinds() (kinds []string) {
+	_, candidates := s.candidates()
 	for _, candidate := range candidates {
 		if kind := nameOf(candidate); !nemesis.Composite(kind) && kind != runspec.NoFaults {
 			kinds = append(kinds, kind)
 		}
 	}
-	return kinds, err
+	return kinds
 }
 
 // FailsOver reports whether the store and the faults of the series allow a failover. Two nodes need
 // not, since one of them is no majority.
 func (s Series) FailsOver() bool {
-	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
-	if err != nil || !s.isReplicated(system) {
-		return false
-	}
-	o, candidates, _ := s.candidates()
-	return o.Nodes > nemesis.SmallCluster && choice{candidates: candidates}.takeover() != ""
+	o, candidates := s.candidates()
+	return s.isReplicated() && o.Nodes > nemesis.SmallCluster && choice{candidates: candidates}.takeover() != ""
 }
 
 // Only returns a series of short runs that have just some of its kinds of fault. With failover,
 // they also take away enough nodes, one at a time, to hit even a hidden leader.
-func (s Series) Only(kinds []string, failover bool) (Series, error) {
-	o, candidates, err := s.candidates()
+func (s Series) Only(kinds []string, failover bool) Series {
+	o, candidates := s.candidates()
 	if failover {
 		kinds = append(slices.Clip(kinds), choice{candidates: candidates}.takeover())
 	}
 	o.Nemesis, o.Swarm = slices.DeleteFunc(candidates, func(candidate string) bool {
 		return !slices.Contains(kinds, nameOf(candidate)) && !slices.Contains(kinds, kindOf(candidate))
 	}), false
-	length := max(shortLength[0].value, o.FittingTime())
+	length := max(anyLength[0].value, o.FittingTime())
 	if failover {
 		const perNode = 6 * time.Second
 		length = time.Duration(o.Nodes)*perNode + portionLength(len(o.Nemesis))
@@ -63,5 +55,5 @@ func (s Series) Only(kinds []string, failover bool) (Series, error) {
 	}
 	o.Fixed.Nodes = true
 	s.Options, s.Workloads = o, s.Workloads[:1]
-	return s, err
+	return s
 }

@@ -3,7 +3,6 @@ package pick
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"rift/harness"
@@ -19,12 +18,12 @@ import (
 
 // Brief is like [Series.Run] for such a soak. Each round of [Series.BriefRound] runs has every
 // style and every workload.
-func (s Series) Brief(n uint64, seed int64) (o runspec.Options, name string, err error) {
-	o, name, err = s.runFrom(s.briefStyles().cards(), n, seed)
+func (s Series) Brief(n uint64, seed int64) (o runspec.Options, name string) {
+	o, name = s.runFrom(s.briefStyles().cards(), n, seed)
 	if !o.Fixed.Disk {
 		o.Disk = values(harness.DiskModels).Pick(history.Rand(seed, "soak/disk"))
 	}
-	return o, name, err
+	return o, name
 }
 
 // BriefRound returns the number of runs in a round of [Series.Brief].
@@ -32,7 +31,7 @@ func (s Series) BriefRound() int { return len(s.briefStyles().cards()) }
 
 // Broad returns the options of one brief run of a workload, and the name of its style. It is for a
 // deployment that gets only a few runs, and has had n of them. Crashes alternate with failovers.
-func (s Series) Broad(workload string, n uint64, seed int64) (o runspec.Options, name string, err error) {
+func (s Series) Broad(workload string, n uint64, seed int64) (o runspec.Options, name string) {
 	if w, _ := runspec.FindWorkload(workload); w.OpTimeout > 0 { // few of its slow operations would end between crashes
 		return s.alone(mild, workload, seed)
 	}
@@ -40,26 +39,26 @@ func (s Series) Broad(workload string, n uint64, seed int64) (o runspec.Options,
 }
 
 // Storm is like [Series.Broad], but the run is a storm.
-func (s Series) Storm(workload string, n uint64, seed int64) (o runspec.Options, name string, err error) {
+func (s Series) Storm(workload string, n uint64, seed int64) (o runspec.Options, name string) {
 	s.Workloads = []string{workload}
-	o, name, err = s.runFrom([]*style{storms}, n, seed)
-	return o.WithoutCostly(s.Options.Set), name, err
+	o, name = s.runFrom([]*style{storms}, n, seed)
+	return o.WithoutCostly(s.Options.Set), name
 }
 
 // Mild is like [Series.Broad], but no node exits, and the cluster is available for most of the run.
 // It is for a workload that had no verdict under harsher faults. Each attempt is longer.
-func (s Series) Mild(workload string, attempt int, seed int64) (o runspec.Options, name string, err error) {
+func (s Series) Mild(workload string, attempt int, seed int64) (o runspec.Options, name string) {
 	return s.alone(brief(time.Duration(1+attempt)*mild.lengths[0].value, *mild), workload, seed)
 }
 
 // alone returns a run of a style and a workload, without the settings that multiply its cost.
-func (s Series) alone(st *style, workload string, seed int64) (o runspec.Options, name string, err error) {
+func (s Series) alone(st *style, workload string, seed int64) (o runspec.Options, name string) {
 	s.Workloads = []string{workload}
-	o, name, err = s.runFrom([]*style{st}, 0, seed)
+	o, name = s.runFrom([]*style{st}, 0, seed)
 	if o.Set[workloads.LargestOption] == workloads.SmallValues && s.Options.Set[workloads.LargestOption] == "" { // large ones take other paths
 		o.Set[workloads.LargestOption] = "64kB"
 	}
-	return o.WithoutCostly(s.Options.Set), name, err
+	return o.WithoutCostly(s.Options.Set), name
 }
 
 // briefStyles returns one round of styles.
@@ -134,7 +133,7 @@ var briefRound = weights[*style]{
 	{1, brief(10*time.Second, style{name: "restarts", faults: scenarioGroups("restarts"), workloads: only("stale-bound")})},
 
 	// Nodes join, leave and catch up.
-	{2, brief(10*time.Second, style{name: "lag", faults: choice.lag, workloads: stateful})},
+	{2, brief(10*time.Second, style{name: "lag", faults: func(choice) []string { return []string{nemesis.Lag} }, workloads: stateful})},
 	{2, brief(10*time.Second, style{name: "members", faults: among(choice.bursts, "membership", "kill", "transfer"), workloads: lossDetectors, thresholds: someSnapshots})},
 	{2, brief(8*time.Second, style{name: "five nodes", faults: among(choice.bursts, "partition", "hold-traffic", "membership", "kill"), maxNodes: 5, workloads: staleDetectors})},
 	{1, brief(8*time.Second, style{name: "handovers", faults: among(scenarioGroups(nemesis.EachFault), "restart", "transfer"), workloads: lossDetectors, loads: pressing})},
@@ -146,17 +145,6 @@ var briefRound = weights[*style]{
 	{2, brief(8*time.Second, style{name: "disk errors", faults: scenarioGroups("disk-errors"), workloads: only("list-append", "changes")})},
 	{2, brief(15*time.Second, style{name: "disk errors", faults: scenarioGroups("disk-errors"), maxNodes: 1, workloads: lossDetectors, thresholds: noSnapshots})},
 	{3, brief(10*time.Second, style{name: "damage", faults: among(scenarioGroups(nemesis.EachFault), "bit-flip", "truncate"), workloads: only("set", "list-append", "changes")})},
-}
-
-// scenarioGroups returns the faults of some groups of [nemesis.Scenario].
-func scenarioGroups(groups ...string) func(choice) []string {
-	return func(c choice) []string {
-		var kinds []string
-		for _, group := range groups {
-			kinds = append(kinds, c.kindsOf(group)...)
-		}
-		return append([]string{nemesis.Scenario + ":" + strings.Join(groups, "+")}, c.only(kinds...)...)
-	}
 }
 
 // among returns the faults of a style that picks among only some kinds.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"rift/harness"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 )
@@ -14,8 +13,8 @@ import (
 var Chains = Item{Name: chains.name, style: chains}
 
 // HasChains reports whether the series can have [Chains].
-func (s Series) HasChains(system harness.System) bool {
-	return s.tables(system).opening == nil && s.fits(system)(chains)
+func (s Series) HasChains() bool {
+	return s.isStore() && s.fits()(chains)
 }
 
 // Few operations pass between two faults of a chain, so a node needs a snapshot only if the store's
@@ -29,7 +28,7 @@ var chains = &style{
 // forChains fits a run of chains to the time that the store takes for a failover, and returns its
 // load.
 func (s Series) forChains(o runspec.Options) (runspec.Options, weights[load]) {
-	const failovers, longest, perFailover = 80, 5 * time.Minute, 10
+	const failovers, longest, perFailover = 50, 5 * time.Minute, 10
 	pace := paceOf(o, cmp.Or(s.Failover, nemesis.ChainPace))
 	return s.paced(o, pace, min(failovers*pace, longest), perFailover/pace.Seconds())
 }

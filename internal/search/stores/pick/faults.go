@@ -15,13 +15,14 @@ import (
 // A choice is what a style picks its faults from. Its methods return a value of --nemesis, or nil
 // if the candidates do not allow the style.
 type choice struct {
-	candidates []string // as --nemesis takes them; without crash points
-	points     []string // what --nemesis needs for crash points; nil if the run can have none
-	sweeps     bool     // the run can have a message sweep
-	seesCode   bool     // its faults can wait for rare code
-	unpromised []string // the classes of faults for which the store promises nothing
-	staged     []string // the groups of scenarios that other runs have
-	turn       uint64   // how many runs of the style came before
+	candidates []string       // as --nemesis takes them; without crash points
+	points     []string       // what --nemesis needs for crash points; nil if the run can have none
+	sweeps     bool           // the run can have a message sweep
+	failsOver  bool           // it has several nodes, and is not known to wait in vain for a failover
+	seesCode   bool           // its faults can wait for rare code
+	unpromised faultclass.Set // those for which the store promises nothing
+	staged     []string       // the groups of scenarios that other runs have
+	turn       uint64         // how many runs of the style came before
 	random     *rand.Rand
 }
 
@@ -71,16 +72,7 @@ func (choice) none() []string { return []string{runspec.NoFaults} }
 
 // promised returns the candidates that would not excuse a violation.
 func (c choice) promised() []string {
-	return c.where(func(candidate string) bool {
-		return !slices.Contains(c.unpromised, string(nemesis.ClassOf(nameOf(candidate))))
-	})
-}
-
-func (c choice) withCrashPoints() []string {
-	if c.points == nil {
-		return nil
-	}
-	return append(slices.Clone(c.candidates), nemesis.CrashPoints)
+	return c.where(func(candidate string) bool { return !c.unpromised.Has(nemesis.ClassOf(nameOf(candidate))) })
 }
 
 func (c choice) crashPoints() []string {
@@ -100,32 +92,12 @@ func (c choice) messages() []string {
 	return []string{nemesis.MessageSweep}
 }
 
-func (c choice) messagesAndAll() []string {
-	if !c.sweeps {
-		return nil
-	}
-	return append(c.messages(), c.candidates...)
-}
-
+// lag adds admin operations to two of three runs, and crash points to one of those.
 func (c choice) lag() []string {
 	if !slices.Contains(c.candidates, "partition") || !slices.Contains(c.candidates, "pause") {
 		return nil
 	}
-	return []string{nemesis.Lag}
-}
-
-func (c choice) lagAndAdmin() []string {
-	if c.lag() == nil {
-		return nil
-	}
-	return append(c.lag(), c.admin()...)
-}
-
-func (c choice) lagAndCrashes() []string {
-	if c.points == nil || c.lag() == nil {
-		return nil
-	}
-	return slices.Concat(c.points, c.lagAndAdmin())
+	return slices.Concat([][]string{{nemesis.Lag}, c.admin(), c.points}[:1+c.turn%3]...)
 }
 
 // bursts picks a few kinds of fault for bursts.
@@ -149,15 +121,22 @@ func (c choice) oneKind() []string {
 	return c.only(kindOf(c.candidates[c.turn%uint64(len(c.candidates))]))
 }
 
-// scenarioGroup returns the faults of a group of [nemesis.Scenario].
-func scenarioGroup(group string) func(choice) []string {
+// scenarioGroups returns the faults of some groups of [nemesis.Scenario].
+func scenarioGroups(groups ...string) func(choice) []string {
 	return func(c choice) []string {
-		kinds := c.kindsOf(group)
+		kinds := slices.Concat(lists.Map(groups, c.kindsOf)...)
 		if len(kinds) == 0 {
 			return nil
 		}
-		faults := append([]string{nemesis.Scenario + ":" + group}, c.only(kinds...)...)
-		if c.turn == 0 || group == idleGroup { // the first run is the simplest
+		return append([]string{nemesis.Scenario + ":" + strings.Join(groups, "+")}, c.only(kinds...)...)
+	}
+}
+
+// scenarioGroup is like scenarioGroups, but adds admin operations to all runs after the first.
+func scenarioGroup(group string) func(choice) []string {
+	return func(c choice) []string {
+		faults := scenarioGroups(group)(c)
+		if faults == nil || c.turn == 0 {
 			return faults
 		}
 		return append(faults, c.admin()...)
@@ -179,10 +158,7 @@ func (c choice) takeover() string {
 
 // firstFailover takes the leader away until it has been replaced.
 func (c choice) firstFailover() []string {
-	if c.takeover() == "" {
-		return nil
-	}
-	return append([]string{nemesis.Scenario + ":failovers"}, c.only(c.takeover())...)
+	return among(scenarioGroups("failovers"), c.takeover())(c)
 }
 
 // failovers leaves power failures out of its first run.
@@ -193,36 +169,31 @@ func (c choice) failovers() []string {
 	return scenarioGroup("failovers")(c)
 }
 
-// plainFailovers only cuts off, pauses and kills nodes. The cluster is healthy between these
-// faults, so that even a workload's rare operations succeed in a short run.
-func (c choice) plainFailovers() []string {
-	if c = (choice{candidates: c.only(takeovers...)}); len(c.kindsOf("failovers")) == 0 {
-		return nil
+// plainFaults only cuts off, pauses and kills nodes. The cluster is healthy between these faults,
+// so that even a workload's rare operations succeed in a short run.
+func (c choice) plainFaults() []string {
+	if c.candidates = c.only(takeovers...); c.failsOver && len(c.kindsOf("failovers")) > 0 {
+		return scenarioGroups("failovers", "restarts")(c)
 	}
-	return scenarioGroups("failovers", "restarts")(c)
+	return scenarioGroup("restarts")(c)
 }
 
 // overlaps leaves changes of membership and admin operations out of its first run.
 func (c choice) overlaps() []string {
-	faults := c.only(takeovers...)
-	if c.turn > 0 {
-		faults = append(c.only(append([]string{"membership"}, takeovers...)...), c.admin()...)
+	if c.turn == 0 {
+		return among(scenarioGroup(nemesis.Overlaps), takeovers...)(c)
 	}
-	if len(choice{candidates: faults}.kindsOf(nemesis.Overlaps)) == 0 {
-		return nil
-	}
-	return append([]string{nemesis.Scenario + ":" + nemesis.Overlaps}, faults...)
+	c.candidates = append(c.only(append([]string{"membership"}, takeovers...)...), c.admin()...)
+	return scenarioGroup(nemesis.Overlaps)(c)
 }
 
 // chains needs the simulation, and a fault that takes a node away. It leaves out the faults that
 // would excuse a violation, since a retry without them would seldom reach the same state.
 func (c choice) chains() []string {
-	c.candidates = c.promised()
-	kinds := c.kindsOf(nemesis.Chains)
-	if !c.seesCode || len(kinds) == 0 {
+	if c.candidates = c.promised(); !c.seesCode {
 		return nil
 	}
-	return append([]string{nemesis.Scenario + ":" + nemesis.Chains}, c.only(kinds...)...)
+	return scenarioGroups(nemesis.Chains)(c)
 }
 
 // kindsOf returns the kinds of fault that a group of scenarios would have.
@@ -244,7 +215,7 @@ func (c choice) eachFault() []string {
 // Those that may keep a store from recovering come last, and those that damage files stay apart,
 // since they would cast doubt on what the others find.
 func (c choice) portions() (all [][]string) {
-	const most = 11
+	const most = 6
 	staged := slices.Concat(lists.Map(c.staged, c.kindsOf)...)
 	var harmless, others, damaging []string
 	for _, candidate := range c.candidates {

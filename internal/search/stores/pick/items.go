@@ -3,6 +3,7 @@ package pick
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"rift/internal/history/replication"
 	"rift/internal/search/stores/provoke"
 	"rift/internal/search/trial/runspec"
+	"rift/internal/systemfile"
 	"rift/workloads"
 )
 
@@ -34,60 +36,48 @@ type Item struct {
 	offset   uint64            // where it begins among the workloads and sizes, so that like items differ
 }
 
-// OpensAlike reports whether the item's opening runs differ only by chance. Once one has failed,
-// the others would probably show the same.
-func (it Item) OpensAlike() bool { return it.feature != "" || it.Work.Name != "" }
-
 // A group of scenarios has several things to try, and random faults have many.
 const scenarioWeight, randomWeight = 4, 12
 
 // Items returns what a soak tries, in order, given what it has learned so far. It returns none if
 // the faults do not vary, or the nodes run as WebAssembly. [Series.Run] is for those.
-func (s Series) Items() ([]Item, error) {
-	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
-	if err != nil || s.OnWasm() || !s.variesFaults() {
-		return nil, err
+func (s Series) Items() []Item {
+	if s.OnWasm() || !s.variesFaults() {
+		return nil
 	}
-	largest := s.largest(system)
-	l := lister{Series: s, system: system, fits: s.fits(system), faults: s.choice(largest), disks: len(largest.CrashDisks(system))}
+	largest := s.largest()
+	l := lister{Series: s, fits: s.fits(), faults: s.choice(largest), disks: len(largest.CrashDisks(s.System))}
 	if len(l.faults.candidates) == 0 {
-		return nil, nil
+		return nil
 	}
-	random := []Item{{Name: "random faults", Weight: randomWeight}}
-	if t := s.tables(system); t.opening != nil {
-		return slices.Concat(l.scenarios(objectErrors, objectCrashes), l.scenarios(t.opening...), random), nil
+	random := Item{Name: "random faults", Weight: randomWeight}
+	if !s.isStore() {
+		return append(l.scenarios(objectErrors, objectCrashes, messages, crashes, eachFault), random)
 	}
-	store := s.storeOf(largest)
-	probes, hits := l.provoked(store)
-	clocks := clocks
-	if s.Cluster != history.Simulated {
-		clocks = briefClocks
+	first, rest, last := l.scenarios(objectErrors, firstFailover), l.scenarios(restarts, failovers, crashes, diskErrors), l.scenarios(clocks, eachFault)
+	if s.Cluster != history.Simulated && s.isReplicated() { // in real time, failovers take long
+		rest, last = l.scenarios(restarts, clocks, failovers, crashes, diskErrors), l.scenarios(eachFault)
 	}
-	rest := l.scenarios(restarts, failovers, crashes, diskErrors, races, messages, eachFault, elections, clocks)
-	if s.Cluster != history.Simulated { // real time is scarce, so the quickest come first
-		slices.SortStableFunc(rest, func(a, b Item) int { return cmp.Compare(a.openingTime(), b.openingTime()) })
+	if sweep := l.scenarios(messages); s.Learned.HasLeader || s.Learned.FailedOver() {
+		rest = append(rest, sweep...)
+	} else { // it may be an application whose services have several instances
+		first = append(first, sweep...)
 	}
-	first := l.scenarios(firstFailover, overlaps)
-	if s.HasStorms(system) { // they have the elections, and all overlaps but those of a larger cluster
-		first = l.scenarios(firstFailover)
-		rest = append(slices.DeleteFunc(rest, func(it Item) bool { return it.style == elections }), l.scenarios(overlaps)...)
+	if len(s.Options.Nemesis) > 0 { // the verdict needs each of those
+		rest, last = append(rest, last...), nil
 	}
-	if at := slices.IndexFunc(rest, func(it Item) bool { return it.style == messages }); at >= 0 && !s.Learned.HasLeader && !s.Learned.FailedOver() {
-		rest[at].Weight = randomWeight // it may be an application whose services have several instances
-		first = slices.Insert(first, min(1, len(first)), rest[at])
-		rest = slices.Delete(rest, at, at+1)
+	if large := l.scenarios(overlaps); s.HasStorms() { // they have all overlaps but those of a larger cluster
+		last = append(last, lists.Map(large, func(it Item) Item { it.Opening = 0; return it })...)
+	} else {
+		first = append(first, large...)
 	}
-	// Cheap and concentrated runs go before the scenarios that only add further kinds of fault.
-	cheap := len(rest) - lists.Count(rest, func(it Item) bool {
-		return slices.Contains([]*style{eachFault, elections, clocks, overlaps}, it.style)
-	})
-	novel, others := l.workloads()
-	later := interleave(hits, interleave(novel, l.settings()), slices.Concat(random, l.scenarios(idle)))
-	return slices.Concat(l.scenarios(objectErrors), first, l.scenarios(objectCrashes), l.moreObjectErrors(), l.features(), rest[:cheap], probes, later, rest[cheap:], others), nil
-}
-
-func (it Item) openingTime() time.Duration {
-	return time.Duration(it.Opening) * it.style.lengths[0].value
+	probes, hits := l.provoked(s.storeOf(largest))
+	broad := interleave(l.workloads(), l.settings())
+	early := min(len(broad), len(hits))
+	return slices.Concat(
+		first, l.scenarios(objectCrashes), l.moreObjectErrors(), l.features(), rest, probes, last,
+		interleave(broad, hits[:early]), l.scenarios(races), []Item{random}, hits[early:],
+	)
 }
 
 // interleave merges lists so that each keeps its order, and is spread over the whole result.
@@ -104,7 +94,6 @@ func interleave(from ...[]Item) []Item {
 // A lister lists the items of a series.
 type lister struct {
 	Series
-	system harness.System
 	fits   func(*style) bool
 	faults choice
 	disks  int // how many models the store has
@@ -117,6 +106,10 @@ func (s Series) waitsInVain() bool {
 
 // scenarios returns an item for each of some styles that fits.
 func (l lister) scenarios(styles ...*style) (all []Item) {
+	halves := 1
+	if l.Cluster == history.Simulated {
+		halves = 2
+	}
 	for i, st := range styles {
 		it := Item{Name: st.name, Opening: 1, Weight: scenarioWeight, style: st, offset: uint64(i)}
 		switch st.opening {
@@ -126,10 +119,15 @@ func (l lister) scenarios(styles ...*style) (all []Item) {
 			it.Weight = 0
 		case thrice:
 			it.Opening, it.Weight = 3, randomWeight
+		case twice:
+			it.Opening = halves
 		case perDisk:
-			it.Opening = l.disks
+			it.Opening = max(halves, l.disks)
 		case perPortion:
 			it.Opening = len(l.faults.portions())
+		}
+		if st == messages { // most mistakes of an application are in what it does between two requests
+			it.Weight = randomWeight
 		}
 		if l.fits(st) && (!st.waits || !l.waitsInVain() || st == overlaps) {
 			all = append(all, it)
@@ -141,8 +139,8 @@ func (l lister) scenarios(styles ...*style) (all []Item) {
 // features returns an item for each switch of the first workload that has any. Its runs have no
 // faults, and nothing else switched on.
 func (l lister) features() (all []Item) {
-	name := lists.First(l.Workloads, func(name string) bool { return len(switchesOf(name, l.system)) > 0 })
-	for _, sw := range switchesOf(name, l.system) {
+	name := lists.First(l.Workloads, func(name string) bool { return len(switchesOf(name, l.System)) > 0 })
+	for _, sw := range switchesOf(name, l.System) {
 		it := Item{Name: sw.Name + " alone", Opening: 1, Weight: 1, style: undisturbed, workload: name, feature: sw.Name}
 		if l.Cluster == history.Simulated { // they are cheap, and each seed has another mix of operations
 			it.Opening = 3
@@ -155,53 +153,51 @@ func (l lister) features() (all []Item) {
 }
 
 // settings returns an item for each value that the system file lists for an option, except its
-// default. Each selects other code, which random picks may leave out for long.
+// default, and one for each end of all ranges. Random picks may leave those out for long.
 func (l lister) settings() (all []Item) {
-	for name, value := range runspec.OtherValues(l.system) {
-		if l.Options.Set[name] == "" && l.fits(racesAndRestarts) {
-			all = append(all, Item{Name: fmt.Sprintf("setting %s=%s", name, value), Weight: 1, style: racesAndRestarts, set: map[string]string{name: value}})
+	add := func(name string, set map[string]string) {
+		if maps.DeleteFunc(set, func(option, _ string) bool { return l.Options.Set[option] != "" }); len(set) > 0 && l.fits(plainFaults) {
+			all = append(all, Item{Name: name, Weight: 1, style: plainFaults, set: set, offset: uint64(len(all))})
 		}
+	}
+	for _, name := range []string{"highest", "lowest"} {
+		bound := func(option systemfile.Option) string { return option.Vary.Bound(name == "highest") }
+		add(name+" settings", runspec.Options{}.WithRanges(l.System, nil, bound).Set)
+	}
+	for name, value := range runspec.OtherValues(l.System) {
+		add(fmt.Sprintf("setting %s=%s", name, value), map[string]string{name: value})
 	}
 	return all
 }
 
-// workloads returns an item for each workload, the broadest first. The novel ones use a client
-// function that none before them does. The opening has those with many functions of their own,
-// unless other items use them anyway.
-func (l lister) workloads() (novel, others []Item) {
-	var used []string
-	st, breadth := plainFailovers, byBreadth(l.Workloads)
-	if !l.fits(st) || l.waitsInVain() {
-		st = plainRestarts
+// workloads returns an item for each workload, the broadest first. The opening has those with many
+// functions of their own, unless other items use them anyway.
+func (l lister) workloads() (all []Item) {
+	if !l.fits(plainFaults) || len(l.Workloads) == 1 {
+		return nil
 	}
-	if !l.fits(st) || len(l.Workloads) == 1 {
-		return nil, nil
-	}
+	breadth := byBreadth(l.Workloads)
 	for _, name := range broadestFirst(l.Workloads) {
-		it := Item{Name: "workload " + name, Weight: lists.Count(breadth, func(other string) bool { return other == name }), style: st, workload: name}
-		if it.Weight > maxShare/2 && len(switchesOf(name, l.system)) == 0 && l.Cluster == history.Simulated {
+		it := Item{Name: "workload " + name, Weight: lists.Count(breadth, func(other string) bool { return other == name }), style: plainFaults, workload: name}
+		if it.Weight > maxShare/2 && len(switchesOf(name, l.System)) == 0 && l.Cluster == history.Simulated {
 			it.Opening = 1
 		}
-		if more := lists.AddOnce(used, functionsOf(name)...); len(more) > len(used) {
-			novel, used = append(novel, it), more
-		} else {
-			others = append(others, it)
-		}
+		all = append(all, it)
 	}
-	return novel, others
+	return all
 }
 
 // provoked returns the items that only provoke each work, which shows its file calls, and those
 // that hit it. The simulation opens with the work that no scenario has, and crashes in
 // each admin operation that has its own files. A cluster gets few crash states at first, so it also
-// opens with power failures during requests.
+// opens with kills and power failures during requests.
 func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 	works := store.Works()
 	opens := func(w provoke.Work) bool {
 		if l.Stateless && w.Activity == provoke.CatchUp { // such nodes have little to catch up on
 			return false
 		}
-		return l.Cluster == history.Simulated && slices.Contains([]provoke.Activity{provoke.CatchUp, provoke.Admin, provoke.Stall, provoke.Cancel}, w.Activity)
+		return l.Cluster == history.Simulated && slices.Contains([]provoke.Activity{provoke.Serving, provoke.CatchUp, provoke.Admin, provoke.Stall, provoke.Cancel}, w.Activity)
 	}
 	for _, w := range works {
 		forms := store.Forms(w)
@@ -213,7 +209,8 @@ func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 			if opens(w) {
 				it.Opening = l.Known.Attempts(w)
 			}
-			if it.Opening > 0 && w.Activity == provoke.CatchUp && l.Known.Provoked[w.Name] && l.hasBulk() { // a run then has only one
+			// A run with bulk writes has only one catch-up. Without those, the second has megabytes.
+			if it.Opening > 0 && (w.Activity == provoke.Serving || w.Activity == provoke.CatchUp && (l.Known.Provoked[w.Name] || !l.hasBulk())) {
 				it.Opening++
 			}
 			probes = append(probes, it)
@@ -223,9 +220,9 @@ func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 		for j, w := range works {
 			it := Item{Name: h.Name + " during " + w.Name, Weight: 1, Work: w, Hit: h, style: concentrated, offset: uint64(i + j)}
 			ownFiles := i == 0 && w.Activity == provoke.Admin && len(l.Known.Calls(w)) > 0
-			if unsynced := w.Activity == provoke.Serving && h.LosesUnsynced() && store.Nodes > 1; l.Cluster == history.Simulated && (ownFiles || unsynced) {
+			if crash := w.Activity == provoke.Serving && h.Crashes() && !h.FailsDisk() && store.Nodes > 1; l.Cluster == history.Simulated && (ownFiles || crash) {
 				if it.Opening = 1; ownFiles && store.Nodes > 1 { // a cluster gets through few of its points in a run
-					it.Opening = 2
+					it.Opening = 3
 				}
 			}
 			if l.Known.CanHit(w, h) {
@@ -242,7 +239,7 @@ func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 
 // hasBulk reports whether any workload can write in bulk.
 func (l lister) hasBulk() bool {
-	return slices.ContainsFunc(l.Workloads, func(name string) bool { return writesInBulk(name, l.system) })
+	return slices.ContainsFunc(l.Workloads, func(name string) bool { return writesInBulk(name, l.System) })
 }
 
 func writesInBulk(workload string, system harness.System) bool {

@@ -14,12 +14,12 @@ import (
 // isReplicated reports whether the store can lose a node and continue with its replicas. Services
 // with several roles are an application instead, if they have their own operations, or if no role
 // has three nodes and clients cannot name a leader.
-func (s Series) isReplicated(system harness.System) bool {
-	test := history.Test{Nodes: s.largest(system).Nodes}
-	test.Roles = harness.RolesOf(system, test)
+func (s Series) isReplicated() bool {
+	test := history.Test{Nodes: s.largest().Nodes}
+	test.Roles = harness.RolesOf(s.System, test)
 	replicas := replication.Replicas(test)
-	switch l, asked := system.(interface{ TellsLeader() bool }); {
-	case len(replicas) == 0 || slices.Equal(s.Workloads, []string{history.TemplatesWorkload}):
+	switch l, asked := s.System.(interface{ TellsLeader() bool }); {
+	case len(replicas) == 0 || s.hasTemplates():
 		return false
 	case !hasSeveral(test.Roles):
 		return true
@@ -34,9 +34,9 @@ func (s Series) isReplicated(system harness.System) bool {
 }
 
 // IsApplication reports whether the system's nodes have several roles, and none is known to lead.
-func (s Series) IsApplication(system harness.System) bool {
-	l, asked := system.(interface{ TellsLeader() bool })
-	return hasSeveral(harness.RolesOf(system, history.Test{Nodes: s.Options.Nodes})) && (!s.isReplicated(system) || asked && !l.TellsLeader())
+func (s Series) IsApplication() bool {
+	l, asked := s.System.(interface{ TellsLeader() bool })
+	return hasSeveral(harness.RolesOf(s.System, history.Test{Nodes: s.Options.Nodes})) && (!s.isReplicated() || asked && !l.TellsLeader())
 }
 
 // scenarioLength returns the length of a run of scenarios. Its waits for failovers and restarts

@@ -23,6 +23,7 @@ type Series struct {
 	// Options are those of all runs. Their seed orders the styles, workloads and cluster sizes. If
 	// they have no swarm, the faults do not vary.
 	Options   runspec.Options
+	System    harness.System // that they name
 	Workloads []string
 	Cluster   string // where nodes run, or history.Simulated
 	// Learned is what the runs of a soak have shown so far. It is zero in a search.
@@ -33,35 +34,25 @@ type Series struct {
 	Failover time.Duration
 	// Known is what they have shown about the store's work. Items need it.
 	Known *provoke.Knowledge
-	// Without lists the kinds of fault that runs leave out, unless they would have none. Suspects
-	// lists the switches of workloads that are seldom on.
-	Without, Suspects []string
+	// Without lists the kinds of fault that runs leave out, unless they would have none.
+	Without []string
 }
 
 // Run returns the options of the run that follows the first n and has a seed, and the name of its
 // style. They depend on nothing else. [runspec.New] reports most errors in them.
-func (s Series) Run(n uint64, seed int64) (o runspec.Options, name string, err error) {
-	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
-	if err != nil {
-		return o, "", err
-	}
-	return s.runFrom(s.styles(system), n, seed)
+func (s Series) Run(n uint64, seed int64) (o runspec.Options, name string) {
+	return s.runFrom(s.styles(), n, seed)
 }
 
 // runFrom is like [Series.Run], given one round of styles.
-func (s Series) runFrom(round []*style, n uint64, seed int64) (o runspec.Options, name string, err error) {
-	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
-	if err != nil {
-		return o, "", err
-	}
+func (s Series) runFrom(round []*style, n uint64, seed int64) (o runspec.Options, name string) {
 	styles := deck[*style]{seed: s.Options.Seed, stream: "styles", cards: round}
 	picked := styles.card(n)
-	o, name = s.configure(picked, turn{
+	return s.configure(picked, turn{
 		style:    styles.count(n, func(other *style) bool { return other == picked }),
 		name:     styles.count(n, func(other *style) bool { return other.name == picked.name }),
 		workload: s.workload(styles, n),
-	}, system, seed)
-	return o, name, nil
+	}, seed)
 }
 
 // A turn is what a run has by its place in the series, rather than by its seed.
@@ -72,7 +63,7 @@ type turn struct {
 
 // configure returns the options of a run, and the name of its style. That is empty if the run's
 // other settings rule out the style's faults.
-func (s Series) configure(picked *style, t turn, system harness.System, seed int64) (o runspec.Options, name string) {
+func (s Series) configure(picked *style, t turn, seed int64) (o runspec.Options, name string) {
 	r := history.Rand(seed, "soak/style")
 	o = s.Options.WithWorkload(t.workload)
 	o.Seed = seed
@@ -86,7 +77,7 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 			o.Time = min(o.Time, max(length, o.FittingTime()))
 		}
 	}
-	if sizes := s.sizes(picked, system); len(sizes) > 0 {
+	if sizes := s.sizes(picked); len(sizes) > 0 {
 		size := deck[string]{seed: s.Options.Seed, stream: "nodes/" + picked.name, cards: sizes}.card(t.style)
 		o = o.Resized(values{size}.Pick(r))
 		if s.OnWasm() && picked.maxNodes == 1 { // the options name faults that need more nodes
@@ -95,28 +86,20 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 	}
 	if s.variesFaults() {
 		// The settings decide which faults fit, and those decide whether there is a disk to vary.
-		c := s.choice(s.vary(o, system))
+		c := s.choice(s.vary(o))
 		c.turn, c.random = t.name, r
 		styled := o
-		if styled.Nemesis = picked.faults(c); styled.Nemesis != nil && isValid(s.vary(styled, system)) {
+		if styled.Nemesis = picked.faults(c); styled.Nemesis != nil && isValid(s.vary(styled)) {
 			o, name = styled, picked.name
 		}
 		if picked.opening == perPortion && !s.Options.Fixed.Time {
 			o.Time = min(o.Time, portionLength(len(o.Nemesis)))
 		}
 	}
-	limits := picked.thresholds.pick(r)
-	switch o = s.vary(o, system); limits {
-	case allVaried:
-		o = o.WithExtremes(system, s.Options.Set, 0)
-	case manyLowest:
-		o = o.WithExtremes(system, s.Options.Set, 0.5)
-	case mostLowest:
-		o = o.WithExtremes(system, s.Options.Set, 0.85)
-	case lowLimits, usualLimits:
-		o = o.WithLimits(system, s.Options.Set, limits == lowLimits)
-	case someLow:
-		o = o.WithSomeLowLimits(system, s.Options.Set)
+	var limits thresholds
+	if o = s.vary(o); picked.scenarios || !s.OnWasm() { // VaryWasm picks those of the others
+		limits = picked.thresholds.pick(r)
+		o = s.withLimits(o, limits)
 	}
 	if picked.scenarios && runspec.FeatureOf(o.Workload) == history.LargeValues {
 		o = withFewBytes(o, picked, limits)
@@ -127,7 +110,7 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 	if picked.holds && s.Cluster == history.Simulated && o.Holds == nil {
 		o.Holds = []string{history.AllHolds}
 	}
-	loads := picked.loads
+	loads := s.loadsOf(picked)
 	switch name {
 	case Chains.Name:
 		o, loads = s.forChains(o)
@@ -138,7 +121,7 @@ func (s Series) configure(picked *style, t turn, system harness.System, seed int
 	if s.Cluster == history.Simulated {
 		l.real = l.simulated
 	}
-	return o.WithLoad(system, l.real).WithoutUnfit(s.Options.Set, s.Cluster), name
+	return o.WithLoad(s.System, l.real).WithoutUnfit(s.Options.Set, s.Cluster), name
 }
 
 // OnWasm reports whether the nodes run as WebAssembly.
@@ -155,47 +138,54 @@ func (s Series) variesFaults() bool {
 	})
 }
 
-// tables returns the styles for the series' kind of system.
-func (s Series) tables(system harness.System) tables {
-	several := hasSeveral(harness.RolesOf(system, history.Test{Nodes: s.Options.Nodes}))
-	switch own := len(s.Workloads) == 1 && s.Workloads[0] == history.OwnWorkload; {
-	case s.OnWasm():
-		return tables{search: wasm, fixed: fixedWasm}
-	case len(s.Workloads) == 1 && s.Workloads[0] == history.TemplatesWorkload:
-		return tables{commands, fixedCommands, []*style{eachFaultWith(commandLoad, nil)}}
-	case own && several:
-		return tables{applications, fixedApplications, []*style{requests, eachFaultWith(applicationLoad, nil)}}
-	case several && !s.isReplicated(system):
-		return tables{applications, fixedApplications, []*style{requests, crashes, eachFaultWith(applicationLoad, nil)}}
+// isStore reports whether the system is a store, and not an application or a set of test templates.
+// A soak provokes work only in a store.
+func (s Series) isStore() bool {
+	several := hasSeveral(harness.RolesOf(s.System, history.Test{Nodes: s.Options.Nodes}))
+	return !s.hasTemplates() && (!several || s.isReplicated())
+}
+
+func (s Series) hasTemplates() bool {
+	return slices.Equal(s.Workloads, []string{history.TemplatesWorkload})
+}
+
+// loadsOf returns the loads of a style, or those that the kind of system needs instead.
+func (s Series) loadsOf(st *style) weights[load] {
+	switch {
+	case s.OnWasm() && !st.scenarios:
+		return wasmLoad
+	case s.hasTemplates():
+		return commandLoad
+	case !s.isStore() && !st.idle && !st.holds && !st.patient:
+		return applicationLoad
 	}
-	return tables{search: unmodified, fixed: fixedUnmodified}
+	return st.loads
 }
 
 // styles returns one round of the styles of [Series.Run].
-func (s Series) styles(system harness.System) []*style {
-	t := s.tables(system)
-	if !s.variesFaults() || len(s.choice(s.largest(system)).candidates) == 0 {
-		return t.fixed.cards()
+func (s Series) styles() []*style {
+	switch {
+	case !s.variesFaults() || len(s.choice(s.largest()).candidates) == 0:
+		return []*style{fixed}
+	case s.OnWasm():
+		return lists.Filter(wasm.cards(), s.fits())
 	}
-	return lists.Filter(t.search.cards(), s.fits(system))
+	return lists.Filter(unmodified.cards(), s.fits())
 }
 
 // fits returns a function that reports whether a style fits the series.
-func (s Series) fits(system harness.System) func(*style) bool {
-	largest := s.largest(system)
+func (s Series) fits() func(*style) bool {
+	largest := s.largest()
 	c := s.choice(largest)
 	c.random = history.Rand(0, "") // only whether there are faults matters
-	mayIdle := s.Cluster == history.Simulated && !largest.Fixed.Time && !largest.Fixed.Rate && !runspec.SetsLoad(system)
-	return func(st *style) bool {
-		return largest.Nodes >= st.minNodes && (!st.idle || mayIdle) && st.faults(c) != nil
-	}
+	return func(st *style) bool { return largest.Nodes >= st.minNodes && st.faults(c) != nil }
 }
 
 // largest returns the options of the first workload on the largest cluster.
-func (s Series) largest(system harness.System) runspec.Options {
+func (s Series) largest() runspec.Options {
 	o := s.Options.WithWorkload(s.Workloads[0])
 	if !s.Options.Fixed.Nodes {
-		for _, size := range s.Options.Sizes(system) {
+		for _, size := range s.Options.Sizes(s.System) {
 			o = o.Resized(strconv.Itoa(max(o.Nodes, upperBound(size))))
 		}
 	}
@@ -214,16 +204,14 @@ func (s Series) choice(o runspec.Options) choice {
 	if left := c.where(func(candidate string) bool { return !slices.Contains(s.Without, nameOf(candidate)) }); len(left) > 0 {
 		c.candidates = left
 	}
-	if system, ok := spec.System.(interface{ Unpromised(history.Test) []string }); ok {
-		c.unpromised = system.Unpromised(spec.Test)
-	}
+	c.unpromised = runspec.Unpromised(s.System, spec.Test.Options)
 	switch c.staged = []string{"crashes", "disk-errors"}; {
-	case spec.System != nil && s.tables(spec.System).opening != nil:
+	case !s.OnWasm() && !s.isStore():
 		c.staged = nil
 	case o.Nodes > 1:
 		c.staged = append(c.staged, "failovers")
 	}
-	c.seesCode = s.Cluster == history.Simulated && !s.OnWasm()
+	c.seesCode, c.failsOver = s.Cluster == history.Simulated && !s.OnWasm(), o.Nodes > 1 && !s.waitsInVain()
 	o.Nemesis = []string{nemesis.MessageSweep}
 	several := hasSeveral(spec.Test.Roles) && len(spec.Test.Groups) == 0 || runspec.IsOwn(o.Workload)
 	c.sweeps = several && !named && !s.OnWasm() && s.Cluster != history.Kubernetes && isValid(o)
@@ -241,20 +229,20 @@ func isValid(o runspec.Options) bool {
 }
 
 // vary returns the options with random settings of the system and of Rift itself.
-func (s Series) vary(o runspec.Options, system harness.System) runspec.Options {
+func (s Series) vary(o runspec.Options) runspec.Options {
 	if s.OnWasm() {
-		return o.VaryWasm(system)
+		return o.VaryWasm(s.System)
 	}
 	o.Fixed.Nodes = true // the style has picked them
 	return o.Vary()
 }
 
 // sizes returns the cluster sizes that a style picks from, or nil if the size does not vary.
-func (s Series) sizes(st *style, system harness.System) []string {
-	if _, sized := system.(harness.Sized); sized || s.Options.Fixed.Nodes || s.OnWasm() && !s.variesFaults() {
+func (s Series) sizes(st *style) []string {
+	if _, sized := s.System.(harness.Sized); sized || s.Options.Fixed.Nodes || s.OnWasm() && !s.variesFaults() {
 		return nil
 	}
-	all := s.Options.Sizes(system)
+	all := s.Options.Sizes(s.System)
 	if s.OnWasm() {
 		all = values{strconv.Itoa(s.Options.Nodes)}
 		if st.maxNodes > 0 {

@@ -13,7 +13,9 @@ import (
 )
 
 func newSeries() Series {
+	node, _ := runspec.FindSystem("node", "")
 	return Series{
+		System:    node,
 		Options:   runspec.Options{System: "node", Swarm: true, Nodes: 5, Concurrency: "2n", Time: time.Minute, OpTimeout: time.Second, Seed: 1},
 		Workloads: []string{"durability", "set", "register", "bank", "changes"}, Cluster: "local",
 	}
@@ -40,10 +42,7 @@ func (p picked) has(fault string) bool { return slices.Contains(p.Nemesis, fault
 func first(t *testing.T, s Series, runs int) (all []picked) {
 	t.Helper()
 	for n := range runs {
-		o, style, err := s.Run(uint64(n), int64(n))
-		if err != nil {
-			t.Fatal(err)
-		}
+		o, style := s.Run(uint64(n), int64(n))
 		spec, err := runspec.New(o)
 		if err != nil {
 			t.Fatalf("run %d (%s): %v", n, style, err)

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"time"
 
-	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/search/stores/provoke"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
+	"rift/workloads"
 )
 
 // concentrated has the settings of the runs that repeat one kind of work. With few operations
@@ -40,27 +40,39 @@ func (s Series) storeOf(o runspec.Options) provoke.Store {
 	return store
 }
 
-// provoking is like [Series.Try] for an item that provokes some work. After its first runs, every
-// second one has other work beside that.
-func (s Series) provoking(it Item, n uint64, system harness.System, seed int64) (runspec.Options, error) {
-	st, paired := s.styleFor(it, n, system), n >= uint64(max(1, it.Opening)) && n%2 == 1
-	o, _ := s.configure(st, turn{style: n, workload: s.noticing(it, st, n, system)}, system, seed)
+// provoking is like [Series.Try] for an item that provokes some work.
+func (s Series) provoking(it Item, n uint64, seed int64) (runspec.Options, error) {
+	st := s.styleFor(it, n)
+	workload := s.noticing(it, st, n)
+	if large := largeValues(s.Workloads); it.Work.Activity == provoke.CatchUp && (n+it.offset)%2 == 1 && len(large) > 0 && !writesInBulk(workload, s.System) {
+		s, workload = s.withMegabytes(st), large[0]
+	} else if runspec.FeatureOf(workload) == history.LargeValues { // it keeps writing new keys
+		st.loads = crashLoad
+	}
+	o, _ := s.configure(st, turn{style: n, workload: workload}, seed)
 	plan := provoke.Plan{Store: s.storeOf(o), Work: it.Work, Hit: it.Hit, Known: s.Known, Turn: max(0, int(n)+1-max(1, it.Opening)) / 2}
 	if !plan.Allows(it.Work, it.Hit) {
 		return o, ErrUnfit
 	}
-	plan.Bulk = writesInBulk(o.Workload, system)
+	plan.Bulk = writesInBulk(o.Workload, s.System)
 	if it.Hit.Name != "" {
 		plan.Turn += int(it.offset / 2)
 	}
-	if paired {
-		plan.Beside = deck[provoke.Work]{stream: "beside/" + it.Name, cards: plan.Works()}.card(n / 2)
-	}
 	if plan.HasDisk && cmp.Or(o.Disk, runspec.AutoDisk) == runspec.AutoDisk { // it shows the file calls
-		o.Disk = o.CrashDisks(system)[0]
+		o.Disk = o.CrashDisks(s.System)[0]
 	}
 	faults, length := plan.Generate(history.Rand(seed, "soak/provoke"), o.Time)
 	return s.withPlan(o, faults, length), nil
+}
+
+// withMegabytes returns the series for a catch-up that takes several messages, and changes its
+// style to suit. It is for a store that has no cheaper way to write in bulk.
+func (s Series) withMegabytes(st *style) Series {
+	if s.Options.Set[workloads.LargestOption] != workloads.SmallValues {
+		st.loads = weights[load]{{1, bulky}}
+		s.Options = s.Options.WithDefaults(map[string]string{workloads.MixOption: workloads.BulkMix, workloads.LargestOption: "64kB"})
+	}
+	return s
 }
 
 // withPlan returns some options with a plan of some length in place of their faults.
@@ -76,14 +88,17 @@ func (s Series) withPlan(o runspec.Options, faults []history.PlannedFault, lengt
 
 // styleFor returns the cheapest settings that can show an item's work. If that needs no peers, a
 // single node alternates with a cluster: no peer repairs the one, and the other can diverge.
-func (s Series) styleFor(it Item, n uint64, system harness.System) *style {
+func (s Series) styleFor(it Item, n uint64) *style {
 	st, probes := *concentrated, it.Hit.Name == ""
 	alone := (n+n/2+it.offset)%2 == 0
 	if !probes && n < uint64(it.Opening) {
 		alone = it.Work.Activity == provoke.Serving
 	}
-	if st.minNodes = min(st.maxNodes, s.MaxNodes(system)); alone && !it.Work.NeedsPeers() && !it.Hit.NeedsPeers() {
+	if st.minNodes = min(st.maxNodes, s.MaxNodes()); alone && !it.Work.NeedsPeers() && !it.Hit.NeedsPeers() {
 		st.minNodes, st.maxNodes = 1, 1
+	}
+	if s.Cluster == history.Simulated {
+		st.lengths = halved(st.lengths)
 	}
 	if n < shortRuns {
 		st.lengths, st.thresholds = st.lengths[:1], weights[thresholds]{{1, someLow}}
@@ -95,7 +110,7 @@ func (s Series) styleFor(it Item, n uint64, system harness.System) *style {
 		st.thresholds = weights[thresholds]{{1, usualLimits}}
 	}
 	if st.workloads, st.torn, st.waits = orderDetectors, it.Hit.Crashes(), it.Work.Activity == provoke.Failover; st.torn {
-		st.workloads = writeDetectors
+		st.workloads, st.loads = writeDetectors, crashLoad
 	}
 	switch short := (weights[time.Duration]{{1, 3 * time.Second}}); {
 	case it.Work.Activity == provoke.Serving && probes: // requests race, also with the store's start
@@ -105,9 +120,9 @@ func (s Series) styleFor(it Item, n uint64, system harness.System) *style {
 			st.lengths = short
 		}
 	case it.Work.Activity == provoke.Cancel && probes: // holds keep requests in progress
-		st.lengths, st.loads, st.workloads, st.holds = short, weights[load]{{1, crowded}}, strongest, true
+		st.lengths, st.loads, st.workloads, st.holds = weights[time.Duration]{{1, 2 * time.Second}}, briefLoad, strongest, true
 	case it.Work.Activity == provoke.Stall: // each takes seconds, and blocks many clients
-		st.lengths, st.loads = weights[time.Duration]{{1, 16 * time.Second}}, weights[load]{{1, few}}
+		st.lengths, st.loads = weights[time.Duration]{{1, 8 * time.Second}}, weights[load]{{1, few}}
 	case it.Work.Activity == provoke.Admin && probes && n == 0:
 		st.lengths, st.loads = short, briefLoad
 	}
@@ -117,8 +132,8 @@ func (s Series) styleFor(it Item, n uint64, system harness.System) *style {
 // noticing returns the workload of a run that provokes some work. Two runs in three have the
 // broadest one with switches, if there is any, since that checks many features against each other.
 // But others come first for a lost or partial write, which they name most clearly.
-func (s Series) noticing(it Item, st *style, n uint64, system harness.System) string {
-	broadest := lists.First(broadestFirst(s.Workloads), func(name string) bool { return len(switchesOf(name, system)) > 0 })
+func (s Series) noticing(it Item, st *style, n uint64) string {
+	broadest := lists.First(broadestFirst(s.Workloads), func(name string) bool { return len(switchesOf(name, s.System)) > 0 })
 	turn := n + it.offset
 	if broadest != "" && (n > 0 || !it.Hit.LosesUnsynced() && it.Work.Activity != provoke.Cancel) {
 		if turn%3 < 2 || it.Work.Activity == provoke.CatchUp && (n < uint64(it.Opening) || !s.Known.Provoked[it.Work.Name]) { // it has the bulk writes
@@ -135,13 +150,12 @@ func (s Series) noticing(it Item, st *style, n uint64, system harness.System) st
 // Absence returns the options of the run that shows whether the store has a failover. It ends with
 // some other kinds of fault. The error is [ErrUnfit] if the series cannot have such a run.
 func (s Series) Absence(others []string, seed int64) (runspec.Options, error) {
-	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
-	if err != nil || s.OnWasm() || s.Options.Fixed.Time || !s.variesFaults() || !s.FailsOver() {
-		return runspec.Options{}, cmp.Or(err, ErrUnfit)
+	if s.OnWasm() || s.Options.Fixed.Time || !s.variesFaults() || !s.FailsOver() {
+		return runspec.Options{}, ErrUnfit
 	}
 	st := staged(runspec.ShortTime, style{faults: choice.all, minNodes: nemesis.SmallCluster + 1, workloads: orderDetectors, loads: weights[load]{{1, trickle}}})
 	st.lengths, st.thresholds = st.lengths[:1], weights[thresholds]{{1, usualLimits}}
-	o, _ := s.configure(st, turn{workload: s.workloadOf(st, 0, 0)}, system, seed)
+	o, _ := s.configure(st, turn{workload: s.workloadOf(st, 0, 0)}, seed)
 	faults, length := s.storeOf(o).Absence(history.Rand(seed, "soak/absence"), others)
 	if len(faults) == 0 {
 		return o, ErrUnfit

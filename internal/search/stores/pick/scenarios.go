@@ -19,13 +19,13 @@ var (
 		real:      crowded.real,
 		simulated: runspec.Traffic{Clients: values{"24..40"}, Rate: values{"60..120"}, Clump: values{"40ms..120ms"}},
 	}
-	// Virtual time costs little while nothing happens, and lets timers of minutes fire.
-	seldom = load{simulated: runspec.Traffic{Clients: values{"8..16"}, Rate: values{"2"}, Clump: values{"20s..70s"}}}
 	// A run of a few seconds needs more operations for a verdict.
 	briefLoad    = weights[load]{{1, load{few.real, runspec.Traffic{Clients: values{"24..40"}, Rate: values{"90..120"}}}}}
 	scenarioLoad = weights[load]{{1, few}, {1, fewAtOnce}}
 	// Without faults, no client has to wait. A few then keep up with each other's latest writes.
 	busyFew = weights[load]{{1, load{few.real, runspec.Traffic{Clients: values{"4..8"}, Rate: values{"90..120"}}}}}
+	// With values of tens of kilobytes, this is a megabyte a second.
+	bulky = load{runspec.Traffic{Clients: values{"6"}, Rate: values{"60"}}, runspec.Traffic{Clients: values{"6"}, Rate: values{"20"}}}
 	// The final reads cover every write on every node, so crashes get still fewer.
 	crashLoad = weights[load]{
 		{1, load{few.real, runspec.Traffic{Clients: values{"8..16"}, Rate: values{"25..35"}}}},
@@ -49,16 +49,13 @@ var (
 // several sectors are still needed for a torn write.
 func withFewBytes(o runspec.Options, st *style, limits thresholds) runspec.Options {
 	if st.torn && limits == usualLimits {
-		return withDefaults(o, map[string]string{workloads.MixOption: workloads.CrashMix})
+		return o.WithDefaults(map[string]string{workloads.MixOption: workloads.CrashMix})
 	}
-	return withDefaults(o, map[string]string{workloads.LargestOption: workloads.SmallValues})
+	return o.WithDefaults(map[string]string{workloads.LargestOption: workloads.SmallValues})
 }
 
 // portionLength returns how long it takes to inject so many faults one after another.
 func portionLength(faults int) time.Duration { return max(6, 2*time.Duration(faults)) * time.Second }
-
-// idleGroup names the scenarios that leave a store alone for minutes.
-const idleGroup = "idle"
 
 // staged returns a style for scenarios, most of whose runs have some length.
 func staged(length time.Duration, st style) *style {
@@ -69,13 +66,10 @@ func staged(length time.Duration, st style) *style {
 		st.minNodes = max(st.minNodes, 2)
 	}
 	st.lengths = weights[time.Duration]{{5, length}, {1, 2 * length}}
-	if st.opening == never {
-		st.opening = once
-	}
 	if st.loads == nil {
 		st.loads = scenarioLoad
 	}
-	st.thresholds = weights[thresholds]{{2, usualLimits}, {2, lowLimits}, {1, allVaried}, {1, manyLowest}}
+	st.thresholds = weights[thresholds]{{1, usualLimits}, {1, lowLimits}, {1, manyLowest}}
 	return &st
 }
 
@@ -86,27 +80,15 @@ var (
 	firstFailover = staged(4*time.Second, style{name: "first failover", faults: choice.firstFailover, waits: true, workloads: writeDetectors, loads: briefLoad, opening: onlyOnce})
 	overlaps      = staged(20*time.Second, style{name: "overlaps", faults: choice.overlaps, waits: true, largest: true, workloads: strongest})
 	restarts      = staged(6*time.Second, style{name: "restarts", faults: scenarioGroup("restarts"), minNodes: 2, workloads: writeDetectors, loads: briefLoad})
-	failovers     = staged(24*time.Second, style{name: "failovers", faults: choice.failovers, waits: true, workloads: orderDetectors, usualFirst: true})
+	failovers     = staged(24*time.Second, style{name: "failovers", faults: choice.failovers, waits: true, workloads: orderDetectors, opening: twice})
 	crashes       = staged(14*time.Second, style{name: "crashes", faults: scenarioGroup("crashes"), workloads: writeDetectors, loads: crashLoad, opening: perDisk, torn: true})
-	diskErrors    = staged(10*time.Second, style{name: "disk errors", faults: scenarioGroup("disk-errors"), workloads: tearDetectors, loads: crashLoad, usualFirst: true, torn: true})
-	eachFault     = eachFaultWith(scenarioLoad, orderDetectors)
-	elections     = staged(24*time.Second, style{name: "elections", faults: scenarioGroup("elections"), waits: true, minNodes: 3, workloads: orderDetectors, usualFirst: true})
-	clocks        = staged(16*time.Second, style{name: "clocks", faults: scenarioGroup("clocks"), workloads: orderDetectors})
-	briefClocks   = staged(10*time.Second, *clocks)
-	idle          = &style{
-		name: "idle", faults: scenarioGroup(idleGroup), maxNodes: 3, workloads: writeDetectors, idle: true,
-		lengths: weights[time.Duration]{{3, 6 * time.Minute}, {1, 16 * time.Minute}}, loads: weights[load]{{1, seldom}}, thresholds: anyThresholds,
-	}
+	diskErrors    = staged(10*time.Second, style{name: "disk errors", faults: scenarioGroup("disk-errors"), workloads: tearDetectors, loads: crashLoad, torn: true, opening: twice})
+	eachFault     = staged(24*time.Second, style{name: "each fault", faults: choice.eachFault, workloads: orderDetectors, opening: perPortion})
+	clocks        = staged(14*time.Second, style{name: "clocks", faults: scenarioGroup("clocks"), workloads: orderDetectors, opening: twice})
 )
-
-func eachFaultWith(loads weights[load], workloads [][]use) *style {
-	return staged(24*time.Second, style{name: "each fault", faults: choice.eachFault, loads: loads, workloads: workloads, opening: perPortion})
-}
 
 // The styles of the items for workloads, their features, and settings.
 var (
-	plainFailovers   = staged(8*time.Second, style{name: "plain failovers", faults: choice.plainFailovers, waits: true})
-	plainRestarts    = staged(5*time.Second, style{name: "plain restarts", faults: scenarioGroup("restarts")})
-	racesAndRestarts = staged(6*time.Second, style{name: "races and restarts", faults: scenarioGroup("restarts"), workloads: strongest, loads: weights[load]{{1, crowded}}, holds: true})
-	undisturbed      = staged(8*time.Second, style{name: "no faults", faults: choice.none, maxNodes: 1, loads: busyFew, usualFirst: true})
+	plainFaults = staged(5*time.Second, style{name: "plain faults", faults: choice.plainFaults, workloads: strongest})
+	undisturbed = staged(8*time.Second, style{name: "no faults", faults: choice.none, maxNodes: 1, loads: busyFew})
 )

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
@@ -19,7 +18,7 @@ var Storms = Item{Name: storms.name, style: storms}
 // only if the store's limits are low.
 var storms = &style{
 	name: "storm", faults: choice.storm, minNodes: 3, maxNodes: 3,
-	workloads: [][]use{{currentRegisters, lastingSets, appends, currentRegisters, lastingRegisters}}, keepsWorkloads: true, lengths: weights[time.Duration]{{1, long}},
+	workloads: [][]use{{currentRegisters, lastingSets, appends, currentRegisters}, {lastingRegisters}}, keepsWorkloads: true, lengths: weights[time.Duration]{{1, long}},
 	thresholds: weights[thresholds]{{1, lowLimits}, {1, manyLowest}, {2, mostLowest}},
 }
 
@@ -28,8 +27,8 @@ const slowestStorm = 10 * time.Second
 
 // HasStorms reports whether the series can have [Storms]. Their pace is that of the store's
 // failovers, so it must have had one.
-func (s Series) HasStorms(system harness.System) bool {
-	return s.Failover > 0 && s.Failover <= slowestStorm && s.Learned.FailedOver() && s.tables(system).opening == nil && s.fits(system)(storms)
+func (s Series) HasStorms() bool {
+	return s.Failover > 0 && s.Failover <= slowestStorm && s.Learned.FailedOver() && s.isStore() && s.fits()(storms)
 }
 
 // storm leaves out the faults that would excuse a violation, since a retry without them would
@@ -49,7 +48,7 @@ func (c choice) storm() []string {
 // That time varies with the store's settings, so the pace does too. A slow store gets fewer
 // failovers, since even idle time costs, and every storm gets about as many operations.
 func (s Series) forStorm(o runspec.Options) (runspec.Options, weights[load]) {
-	const failovers, fewestFailovers, usualLength, operations = 30, 12, 30 * time.Second, 330
+	const failovers, fewestFailovers, usualLength, operations = 20, 12, 20 * time.Second, 220
 	measured := cmp.Or(max(time.Duration(s.Learned.Quickest), s.Failover/3), nemesis.ChainPace) // the quickest may be luck
 	pace := paceOf(o, time.Duration(float64(measured)*(0.4+0.6*history.Rand(o.Seed, "soak/pace").Float64())))
 	length := min(failovers*pace, max(usualLength, fewestFailovers*pace))

@@ -3,15 +3,13 @@ package pick
 import (
 	"cmp"
 	"errors"
-	"maps"
-	"slices"
 	"time"
 
-	"rift/harness"
 	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/search/stores/provoke"
 	"rift/internal/search/trial/runspec"
+	"rift/internal/systemfile"
 	"rift/workloads"
 )
 
@@ -20,51 +18,70 @@ var ErrUnfit = errors.New("the run cannot have the faults that it is meant for")
 
 // Try returns the options of an item's run that follows its first n, and has a seed.
 func (s Series) Try(it Item, n uint64, seed int64) (o runspec.Options, err error) {
-	system, err := runspec.FindSystem(s.Options.System, s.Options.Program)
 	switch {
-	case err != nil:
 	case it.style == nil:
-		o, _, err = s.Run(n, seed)
+		o, _ = s.Run(n, seed)
 	case it.style == concentrated:
-		o, err = s.provoking(it, n, system, seed)
+		o, err = s.provoking(it, n, seed)
 	default:
-		o = s.staging(it, n, system, seed)
+		o = s.staging(it, n, seed)
 	}
 	if err != nil {
 		return o, err
 	}
-	const slowFailover, quickTimers = 10 * time.Second, 4
+	const slowFailover, quickTimers, shortest = 10 * time.Second, 4, 20 * time.Millisecond
 	if s.Cluster == history.Simulated && n%quickTimers < quickTimers-1 && o.Nodes > 1 {
-		o = o.WithSlowerTimers(system, s.Options.Set)
+		o = o.WithRanges(s.System, s.Options.Set, func(option systemfile.Option) string {
+			if d, err := time.ParseDuration(o.Set[option.Name]); err == nil && d > 0 && d < shortest {
+				return "" // such a timer can make an idle simulation ten times as expensive
+			}
+			return o.Set[option.Name]
+		})
 	}
-	if took := s.Learned.Takeover(); took > slowFailover && runspec.HasAutoPace(o, system) {
+	if o.Holds == nil && o.Engine == history.Native && o.Nodes > 1 && seed%2 == 1 { // they are a quarter of a cluster's cost
+		o.Holds = []string{history.NoHolds}
+	}
+	if took := s.Learned.Takeover(); took > slowFailover && runspec.HasAutoPace(o, s.System) {
 		o.Pace = history.MeasuredPace(took.Round(time.Second))
 	}
-	return s.withSwitches(o, it, n, system), nil
+	return s.withSwitches(o, it, n), nil
 }
 
 // shortRuns is how many of an item's first runs have its shortest length, and low or usual limits.
 const shortRuns = 2
 
 // staging is like [Series.Try] for an item whose style generates its faults.
-func (s Series) staging(it Item, n uint64, system harness.System, seed int64) runspec.Options {
+func (s Series) staging(it Item, n uint64, seed int64) runspec.Options {
 	st := *it.style
 	if it.set != nil {
-		s.Options = withDefaults(s.Options, it.set)
+		s.Options = s.Options.WithDefaults(it.set)
 	}
 	if n < uint64(max(it.Opening, shortRuns)) {
 		limits := lowLimits
-		if st.scenarios && st.usualFirst == (n%2 == 0) && st.opening != onlyOnce {
+		if st.scenarios && (n%2 == 0) == (st.opening == twice || it.feature != "") {
 			limits = usualLimits
 		}
 		st.lengths, st.thresholds = st.lengths[:1], weights[thresholds]{{1, limits}}
 	}
+	if s.Cluster == history.Simulated && (st.opening == twice || st.opening == perDisk) {
+		st.lengths = halved(st.lengths)
+	}
 	// The disk that differs most from the default comes first, since other runs prefer the default.
-	if disks := s.Options.CrashDisks(system); st.opening == perDisk && len(disks) > 1 {
+	if disks := s.Options.CrashDisks(s.System); st.opening == perDisk && len(disks) > 1 {
 		s.Options.Disk, s.Options.Fixed.Disk = disks[(n+1)%uint64(len(disks))], true
 	}
-	o, _ := s.configure(&st, turn{style: n, name: n, workload: cmp.Or(it.workload, s.workloadOf(&st, n, it.offset))}, system, seed)
+	workload := cmp.Or(it.workload, s.workloadOf(&st, n, it.offset))
+	if st.scenarios && !st.patient && runspec.FeatureOf(workload) == history.LargeValues { // it keeps writing new keys
+		st.loads = crashLoad
+	}
+	o, _ := s.configure(&st, turn{style: n, name: n, workload: workload}, seed)
 	return o
+}
+
+// halved returns some lengths for the simulation. A run costs little to start there, and two short
+// ones have more settings than a long one.
+func halved(lengths weights[time.Duration]) weights[time.Duration] {
+	return lists.Map(lengths, func(l weighted[time.Duration]) weighted[time.Duration] { l.value /= 2; return l })
 }
 
 // workloadOf returns the workload of a style's run that follows its first n. Each round has those
@@ -82,12 +99,12 @@ func (s Series) workloadOf(st *style, n, offset uint64) string {
 }
 
 // withSwitches returns the options of an item's run that follows its first n, with each feature of
-// their workload on or off. A feature that may have caused a known failure is seldom on. The
-// opening has only those that an item needs, since each can hide the bugs of another.
-func (s Series) withSwitches(o runspec.Options, it Item, n uint64, system harness.System) runspec.Options {
+// their workload on or off. The opening has only those that an item needs, since each can hide the
+// bugs of another.
+func (s Series) withSwitches(o runspec.Options, it Item, n uint64) runspec.Options {
 	const seldom = 4
 	r, set := history.Rand(o.Seed, "soak/switches"), make(map[string]string)
-	for _, sw := range switchesOf(o.Workload, system) {
+	for _, sw := range switchesOf(o.Workload, s.System) {
 		on := r.IntN(2) == 0 && n >= uint64(it.Opening)
 		switch {
 		case it.feature != "":
@@ -96,8 +113,6 @@ func (s Series) withSwitches(o runspec.Options, it Item, n uint64, system harnes
 			on = true
 		case sw.Bulk: // it is expensive
 			on = on && r.IntN(seldom) == 0 && n > 0 && it.style == concentrated
-		case slices.Contains(s.Suspects, sw.Name):
-			on = on && r.IntN(seldom) == 0
 		}
 		if set[sw.Name] = workloads.Off; on {
 			set[sw.Name] = workloads.On
@@ -110,13 +125,5 @@ func (s Series) withSwitches(o runspec.Options, it Item, n uint64, system harnes
 	if _, sized := lists.Find(w.Options, func(o history.Option) bool { return o.Name == workloads.LargestOption }); sized && it.style != nil {
 		set[workloads.LargestOption] = workloads.SmallValues // the runs with random faults have large ones
 	}
-	return withDefaults(o, set)
-}
-
-// withDefaults returns the options with further values for --set, unless they have their own.
-func withDefaults(o runspec.Options, set map[string]string) runspec.Options {
-	set = maps.Clone(set)
-	maps.Copy(set, o.Set)
-	o.Set = set
-	return o
+	return o.WithDefaults(set)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"rift/harness/history"
 	"rift/internal/search/trial/runspec"
 	"rift/internal/systemfile"
 )
@@ -54,31 +55,23 @@ type style struct {
 	patient    bool // its runs and its clients outlast the retries of an SDK
 	scenarios  bool // its lengths are those of scenarios, and do not grow with timeouts
 	waits      bool // its faults wait for failovers, so it needs a replicated store
-	idle       bool // its runs are longer than the options say, and only for the simulation
+	idle       bool // its runs mostly wait, and are longer than the options say
 	torn       bool // its faults tear writes
 	opening    opening
-	usualFirst bool // its first run has usualLimits and its second lowLimits, and not the reverse
 }
 
 // opening says how many runs of a style a soak begins with.
 type opening int
 
 const (
-	never opening = iota
-	once
+	once opening = iota
+	never
+	twice // in the simulation, each with half its length; otherwise once
 	thrice
 	perDisk    // one for each disk model
 	perPortion // one for each portion of the faults
 	onlyOnce   // one, and the style has no further run
 )
-
-// tables holds the styles for one kind of system.
-type tables struct {
-	search weights[*style]
-	fixed  weights[*style] // if the faults do not vary
-	// opening has the scenarios of a system that is no store. A soak provokes no work in it.
-	opening []*style
-}
 
 // A load is how clients use the store on real nodes, and in the simulation.
 type load struct{ real, simulated runspec.Traffic }
@@ -88,13 +81,30 @@ type thresholds int
 
 const (
 	someDefault thresholds = iota // half of them keep their default
-	allVaried                     // with its defaults, a store never fills a log in a short run
-	manyLowest                    // half of them are at their lower bound
+	manyLowest                    // all vary, and half of them are at their lower bound
 	mostLowest                    // nearly all are
-	lowLimits                     // see [runspec.Options.WithLimits]
+	lowLimits                     // those with a wide range are low, so that even a short run sees rare work
 	someLow                       // half of them are low, since one low limit can hide what another shows
 	usualLimits                   // no compaction or snapshot then hides what a fault did to a log
 )
+
+// withLimits returns some options with those of the store's that have a range picked anew.
+func (s Series) withLimits(o runspec.Options, limits thresholds) runspec.Options {
+	if limits == someDefault {
+		return o
+	}
+	return o.WithRanges(s.System, s.Options.Set, func(option systemfile.Option) string {
+		switch r := history.Rand(o.Seed, "vary/limits/"+option.Name); {
+		case limits == manyLowest && r.Float64() < 0.5, limits == mostLowest && r.Float64() < 0.85:
+			return option.Vary.Bound(false)
+		case limits == manyLowest, limits == mostLowest:
+			return option.Vary.Pick(r)
+		case option.Vary.Low() != nil && (limits == lowLimits || limits == someLow && r.IntN(2) == 0):
+			return option.Vary.Low().Pick(r)
+		}
+		return ""
+	})
+}
 
 type values = systemfile.Values
 
@@ -131,11 +141,9 @@ const long = 24 * time.Hour
 
 var (
 	anyLength     = weights[time.Duration]{{4, 12 * time.Second}, {3, 20 * time.Second}, {1, long}}
-	shortLength   = weights[time.Duration]{{4, 12 * time.Second}, {3, 20 * time.Second}}
-	lagLength     = weights[time.Duration]{{7, 20 * time.Second}, {1, long}}
 	anyLoad       = weights[load]{{2, light}, {1, crowded}, {1, sparse}, {1, spells}}
-	anyThresholds = weights[thresholds]{{2, someDefault}, {1, allVaried}, {1, manyLowest}}
-	lowThresholds = weights[thresholds]{{1, allVaried}, {1, manyLowest}}
+	anyThresholds = weights[thresholds]{{1, someDefault}, {1, manyLowest}}
+	lowThresholds = weights[thresholds]{{1, manyLowest}} // with its defaults, a store never fills a log in a short run
 
 	// A crash often loses a single write, which these workloads notice.
 	lossDetectors = [][]use{{lastingSets, appends}, {lastingRegisters}}
@@ -145,44 +153,27 @@ var (
 	stateful = [][]use{{ranges, leases}, {watches}}
 )
 
-// unmodified holds the styles for real nodes, and for the same programs in the simulation. More
-// than three nodes pass no further crash points, and only slow a run down.
+// unmodified holds the styles with random faults for real nodes, and for the same programs in the
+// simulation. More than three nodes pass no further crash points, and only slow a run down.
 var unmodified = weights[*style]{
-	{2, &style{
-		name: "crash points", faults: choice.crashPoints, maxNodes: 3, workloads: lossDetectors,
-		lengths: anyLength, loads: weights[load]{{5, sparse}, {2, crowded}, {1, full}}, thresholds: anyThresholds,
-	}},
-	{3, &style{
+	{5, &style{
 		name: "crash points", faults: choice.crashPoints, maxNodes: 3,
-		lengths: anyLength, loads: weights[load]{{2, sparse}, {1, crowded}, {3, spells}}, thresholds: lowThresholds,
+		lengths: anyLength, loads: weights[load]{{4, sparse}, {2, crowded}, {2, spells}, {1, full}}, thresholds: weights[thresholds]{{1, someDefault}, {4, manyLowest}},
 	}},
-	{1, &style{
-		name: "lag", faults: choice.lag, minNodes: 3, workloads: stateful,
-		lengths: lagLength, loads: weights[load]{{1, full}}, thresholds: lowThresholds,
-	}},
-	{1, &style{
-		name: "lag", faults: choice.lagAndAdmin, minNodes: 3,
-		lengths: lagLength, loads: weights[load]{{1, full}}, thresholds: lowThresholds,
-	}},
-	{1, &style{
-		name: "lag and crashes", faults: choice.lagAndCrashes, minNodes: 3,
-		lengths: lagLength, loads: weights[load]{{1, crowded}}, thresholds: lowThresholds,
-	}},
+	{3, &style{name: "lag", faults: choice.lag, minNodes: 3, lengths: weights[time.Duration]{{7, 20 * time.Second}, {1, long}}, loads: weights[load]{{1, full}}, thresholds: lowThresholds}},
 	{2, &style{name: "bursts", faults: choice.bursts, minNodes: 3, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
-	{1, &style{name: "swarm", faults: choice.all, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
+	{3, &style{name: "swarm", faults: choice.all, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
 	{2, races},
-	{1, &style{name: "swarm and crashes", faults: choice.withCrashPoints, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
-	{3, messages},
+	{5, messages},
 }
 
 // The styles that are also items of a soak.
 var (
 	races = &style{
-		name: "races", faults: choice.all, maxNodes: 3, workloads: contended, holds: true, opening: once,
+		name: "races", faults: choice.all, maxNodes: 3, workloads: contended, holds: true, opening: never,
 		lengths: weights[time.Duration]{{1, 12 * time.Second}}, loads: weights[load]{{1, crowded}}, thresholds: lowThresholds,
 	}
-	messages = &style{name: "messages", faults: choice.messages, opening: once, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}
-	requests = &style{name: "messages", faults: choice.messages, opening: once, lengths: shortLength, loads: applicationLoad, thresholds: anyThresholds}
+	messages = &style{name: "messages", faults: choice.messages, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}
 )
 
 var (
@@ -193,25 +184,8 @@ var (
 	// A worker that is always behind never meets the writes that are still in progress.
 	trickle = load{real: runspec.Traffic{Clients: values{"8..32"}, Rate: values{"10..50"}}, simulated: runspec.Traffic{Clients: values{"8..24"}, Rate: values{"8..16"}}}
 
-	applicationLoad = weights[load]{{1, steady}, {1, grouped}}
+	applicationLoad = weights[load]{{2, steady}, {2, grouped}, {1, trickle}}
 )
-
-// applications holds the styles for several roles that are no replicated store. Their mistakes are
-// mostly in what they do between two requests.
-var applications = weights[*style]{
-	{3, requests},
-	{3, &style{
-		name: "messages at a low rate", faults: choice.messages,
-		lengths: weights[time.Duration]{{1, 30 * time.Second}}, loads: weights[load]{{1, trickle}}, thresholds: anyThresholds,
-	}},
-	{1, &style{name: "messages and swarm", faults: choice.messagesAndAll, lengths: shortLength, loads: applicationLoad, thresholds: anyThresholds}},
-	{1, &style{name: "swarm", faults: choice.all, lengths: shortLength, loads: applicationLoad, thresholds: anyThresholds}},
-	{1, &style{name: "crash points", faults: choice.crashPoints, lengths: shortLength, loads: applicationLoad, thresholds: lowThresholds}},
-	{1, &style{
-		name: "races", faults: choice.all, holds: true,
-		lengths: weights[time.Duration]{{1, 12 * time.Second}}, loads: weights[load]{{1, crowded}}, thresholds: lowThresholds,
-	}},
-}
 
 // A client of a test template runs one command at a time.
 var (
@@ -219,15 +193,6 @@ var (
 	manyCommands = runspec.Traffic{Clients: values{"8..32"}}
 	commandLoad  = weights[load]{{3, load{fewCommands, fewCommands}}, {1, load{manyCommands, manyCommands}}}
 )
-
-// commands holds the styles for test templates.
-var commands = weights[*style]{
-	{3, &style{name: "swarm", faults: choice.all, lengths: lagLength, loads: commandLoad, thresholds: anyThresholds}},
-	{2, &style{name: "messages", faults: choice.messages, lengths: lagLength, loads: commandLoad, thresholds: anyThresholds}},
-	{2, &style{name: "bursts", faults: choice.bursts, minNodes: 3, lengths: lagLength, loads: commandLoad, thresholds: anyThresholds}},
-	{1, &style{name: "lag", faults: choice.lag, minNodes: 3, lengths: lagLength, loads: commandLoad, thresholds: lowThresholds}},
-	{1, &style{name: "crash points", faults: choice.crashPoints, lengths: lagLength, loads: commandLoad, thresholds: lowThresholds}},
-}
 
 // The load of WebAssembly nodes. A higher one finds little more, and costs in proportion.
 var wasmLoad = weights[load]{{1, load{simulated: runspec.Traffic{
@@ -240,22 +205,18 @@ var sensitive = [][]use{{randomRequests, ranges, currentRegisters, randomRequest
 // wasm holds the styles for WebAssembly nodes. The smallest cluster that survives a failure is the
 // fastest.
 var wasm = weights[*style]{
-	{6, &style{name: "bursts", faults: choice.bursts, minNodes: 3, maxNodes: 3, workloads: sensitive, loads: wasmLoad}},
-	{2, &style{name: "bursts", faults: choice.bursts, minNodes: 3, workloads: sensitive, loads: wasmLoad}},
-	{4, &style{name: "bursts", faults: choice.bursts, minNodes: 3, maxNodes: 3, loads: wasmLoad}},
-	{4, &style{name: "one fault", faults: choice.oneKind, maxNodes: 3, loads: wasmLoad}},
-	{1, &style{name: "one fault", faults: choice.oneKind, loads: wasmLoad}},
-	{2, &style{name: "swarm", faults: choice.all, maxNodes: 3, workloads: sensitive, loads: wasmLoad}},
-	{1, &style{name: "swarm", faults: choice.all, loads: wasmLoad}},
+	{6, &style{name: "bursts", faults: choice.bursts, minNodes: 3, maxNodes: 3, workloads: sensitive}},
+	{2, &style{name: "bursts", faults: choice.bursts, minNodes: 3, workloads: sensitive}},
+	{4, &style{name: "bursts", faults: choice.bursts, minNodes: 3, maxNodes: 3}},
+	{4, &style{name: "one fault", faults: choice.oneKind, maxNodes: 3}},
+	{1, &style{name: "one fault", faults: choice.oneKind}},
+	{2, &style{name: "swarm", faults: choice.all, maxNodes: 3, workloads: sensitive}},
+	{1, &style{name: "swarm", faults: choice.all}},
 }
 
-// The styles of runs whose faults are fixed: by a plan, a planted bug, or --nemesis in a search.
-var (
-	fixedUnmodified   = weights[*style]{{1, &style{faults: choice.all, loads: weights[load]{{2, light}, {2, crowded}}, thresholds: anyThresholds}}}
-	fixedApplications = weights[*style]{{1, &style{faults: choice.all, loads: applicationLoad, thresholds: anyThresholds}}}
-	fixedCommands     = weights[*style]{{1, &style{faults: choice.all, loads: commandLoad, thresholds: anyThresholds}}}
-	fixedWasm         = weights[*style]{{1, &style{faults: choice.all, loads: wasmLoad}}}
-)
+// fixed is the style of runs whose faults are fixed: by a plan, a planted bug, or --nemesis in a
+// search.
+var fixed = &style{faults: choice.all, loads: weights[load]{{2, light}, {2, crowded}}, thresholds: anyThresholds}
 
 // burstKinds holds the kinds of fault that bursts are made of. Those that end or interrupt a
 // leader's term come more often.

@@ -10,18 +10,15 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
-	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 )
 
 // A Plan describes the faults of one run.
 type Plan struct {
 	Store
-	Work Work
-	Hit  Hit
-	// Beside is other work that overlaps with each repetition. It may be zero.
-	Beside Work
-	Known  *Knowledge
+	Work  Work
+	Hit   Hit
+	Known *Knowledge
 	// Bulk means that the clients write in bulk, as they must if the store keeps a long log.
 	Bulk bool
 	// Turn counts the earlier runs with this work and hit. It picks the fault that provokes.
@@ -113,9 +110,10 @@ func (g *generator) repetition() (faults []history.PlannedFault, took history.Du
 		f.At, f.For = took+gap.pick(g.Rand), brief.pick(g.Rand)
 		faults, took = append(faults, f), f.At+f.For
 	}
-	if g.Beside.Activity != Serving {
-		f := g.provocation(g.Beside, g.anyNode())
-		f.Lane, f.At = runspec.BesideLane, history.Duration(g.Int64N(time.Duration(took).Milliseconds()+1))*history.Duration(time.Millisecond)
+	if cut := g.kind(cut); g.Work.Activity == CatchUp && g.Hit.Name == "" && g.FailsOver && !g.Bulk && cut.Name != "" {
+		// Clients may notice what the node has missed only once it leads.
+		f := g.provocation(Work{Activity: Failover, kinds: []nemesis.Kind{cut}}, node)
+		f.At = took - workTime
 		faults, took = append(faults, f), max(took, f.At+f.For)
 	}
 	return faults, took
@@ -208,7 +206,8 @@ func (g *generator) point() history.Trigger {
 	switch {
 	case len(own) > 0 && (g.IntN(oneIn) > 0 || onlyCalls && len(routine) == 0):
 		if len(g.left) == 0 {
-			g.left = lists.Map(g.Perm(len(own)), func(i int) history.PointCount { return own[i] })
+			shuffled := lists.Map(g.Perm(len(own)), func(i int) history.PointCount { return own[i] })
+			g.left = lists.InTurns(shuffled, func(p history.PointCount) string { return p.Call })
 		}
 		next := g.left[0]
 		g.left = g.left[1:]

@@ -45,7 +45,7 @@ func TestEveryPlanIsValidAndKeepsAQuorumIfItMust(t *testing.T) {
 		s.SeesCode, s.HasRoles, s.KeepsQuorum = seed%2 == 0, seed%4 == 0, seed > 5 && s.Nodes > 1
 		for _, w := range s.Works() {
 			for _, h := range s.Hits() {
-				p := Plan{Store: s, Work: w, Hit: h, Known: known, Beside: s.Works()[r.IntN(len(s.Works()))], Turn: r.IntN(3)}
+				p := Plan{Store: s, Work: w, Hit: h, Known: known, Turn: r.IntN(3)}
 				faults, length := p.Generate(r, 10*time.Second)
 				read, err := nemesis.Expand(nemesis.Text(faults), seed, length)
 				stops := func(f history.PlannedFault) bool { return nemesis.StopsQuorum(f, s.Nodes) }

@@ -47,7 +47,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 		return fmt.Sprintf("simulated %s so far; the run is its set-up, %s of load, and the final checks", simulated.Round(time.Second), time.Duration(s.Test.Time))
 	})
 	defer interrupt.Allow(ctx, interrupt.SaveTime)() // the simulation saves the run as it exits
-	j.Secret, j.Brief = s.Test.Exec == nil && secretsOf(s, nil).given, s.Test.Brief
+	j.Secret, j.Brief, j.UsualWork = s.Test.Exec == nil && secretsOf(s, nil).given, s.Test.Brief, r.UsualWork
 	out, failed := r.runJob(ctx, j, func(now time.Duration) {
 		if live.Change(func() { simulated = now }); r.OnSimulated != nil {
 			r.OnSimulated(now)

@@ -55,7 +55,8 @@ type Runner struct {
 	// that later ones will share something with this one.
 	Snapshots   *native.Snapshots
 	HasSiblings bool
-	Read        *ReadFiles // for InMemory; it belongs with Snapshots
+	UsualWork   time.Duration // see [native.Job]
+	Read        *ReadFiles    // for InMemory; it belongs with Snapshots
 	// Confirms makes Try repeat a run from boot if it has a violation after a snapshot.
 	Confirms bool
 	// ConfirmsLater keeps Simulate from repeating a run. The caller then calls Confirm.

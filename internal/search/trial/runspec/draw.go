@@ -1,7 +1,6 @@
 package runspec
 
 import (
-	"maps"
 	"strconv"
 
 	"rift/harness"
@@ -14,8 +13,7 @@ import (
 // seeds keep the defaults.
 func DrawSet(seed int64, s harness.System, set map[string]string) map[string]string {
 	r := history.Rand(seed, "search/options")
-	drawn := make(map[string]string)
-	maps.Copy(drawn, set)
+	drawn := merged(nil, set)
 	if r.IntN(2) == 0 {
 		return drawn
 	}

@@ -110,10 +110,8 @@ func (o *Options) FillForSystem() error {
 		o.Workload = able[slices.IndexFunc(able, IsOwn)]
 	}
 	for _, own := range c.File().Options {
-		if own.Name == workloads.LargestOption && own.Vary == nil && o.Set[own.Name] == "" {
-			set := map[string]string{own.Name: own.Default}
-			maps.Copy(set, o.Set)
-			o.Set = set
+		if own.Vary == nil && workloads.HasOption(own.Name) {
+			o.Set = merged(map[string]string{own.Name: own.Default}, o.Set)
 		}
 	}
 	if timeout := c.File().OpTimeout; timeout > 0 && !o.Fixed.OpTimeout {
@@ -148,10 +146,7 @@ func (o *Options) FillForBug() {
 		o.Workload = b.Workload
 	}
 	if o.Workload == b.Workload {
-		set := make(map[string]string)
-		maps.Copy(set, b.Options)
-		maps.Copy(set, o.Set)
-		o.Set = set
+		o.Set = merged(b.Options, o.Set)
 	}
 	if len(o.Nemesis) == 0 && o.Plan == "" && !o.Swarm {
 		o.Nemesis, o.Plan = b.Nemesis, b.Plan

@@ -22,7 +22,7 @@ const (
 	listedOps   = 5    // operations of a stream that a plan shows as a sample
 )
 
-// BesideLane is the lane of the work that overlaps with that in [history.ProvokeLane].
+// BesideLane has work that overlaps with that in [history.ProvokeLane], in plans of earlier releases.
 const BesideLane = "beside"
 
 // Plan returns everything that the run will do.

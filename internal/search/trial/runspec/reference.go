@@ -139,9 +139,7 @@ func (o Options) VaryWasm(s harness.System) Options {
 		o.OpTimeout = max(o.OpTimeout, 3*time.Second)
 	}
 	if isReference(s) {
-		set := clientSet(o.Seed, s, o.Workload)
-		maps.Copy(set, o.Set)
-		o.Set = set
+		return o.WithDefaults(clientSet(o.Seed, s, o.Workload))
 	}
 	return o
 }

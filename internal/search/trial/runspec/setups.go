@@ -8,6 +8,8 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/history/faultclass"
+	"rift/internal/systemfile"
 	"rift/nemesis"
 	"rift/workloads"
 )
@@ -23,17 +25,11 @@ const (
 // ForCrashes returns the options with the settings under which a store does its rare work most
 // often: each range of the system's options is at its lower bound. It keeps those that are fixed.
 func (o Options) ForCrashes(s harness.System) Options {
-	file, set := variationsOf(s), make(map[string]string)
-	for _, option := range file.Options {
-		if lowest, ranged := option.Vary.Lowest(); ranged {
-			set[option.Name] = lowest[0]
-		}
-	}
+	file := variationsOf(s)
+	o = o.WithRanges(s, o.Set, func(option systemfile.Option) string { return option.Vary.Bound(false) })
 	if FeatureOf(o.Workload) == history.LargeValues {
-		set[workloads.MixOption] = workloads.CrashMix
+		o = o.WithDefaults(map[string]string{workloads.MixOption: workloads.CrashMix})
 	}
-	maps.Copy(set, o.Set)
-	o.Set = set
 	if !o.Fixed.Clients && file.Vary.Clients == nil {
 		o.Concurrency = strconv.Itoa(max(crashClients, 2*o.Nodes))
 	}
@@ -103,8 +99,7 @@ func (o Options) Alternatives(s harness.System, given map[string]string) (all []
 				continue
 			}
 			other := o
-			other.Set = maps.Clone(o.Set)
-			other.Set[option.Name] = value
+			other.Set = merged(o.Set, map[string]string{option.Name: value})
 			all = append(all, other)
 		}
 	}
@@ -150,4 +145,14 @@ func RefusedOperations(s harness.System) (names []string) {
 		}
 	}
 	return names
+}
+
+// Unpromised returns the classes of faults for which a system promises nothing with some options.
+func Unpromised(s harness.System, options map[string]string) (classes faultclass.Set) {
+	if system, ok := s.(interface{ Unpromised(history.Test) []string }); ok {
+		for _, name := range system.Unpromised(history.Test{Options: options}) {
+			classes |= faultclass.SetOf(faultclass.Class(name))
+		}
+	}
+	return classes
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -43,9 +42,7 @@ func (o *Options) FillForSimulation() error {
 	if slices.ContainsFunc(OptionsOf(workloads.Workload{}, s), func(o history.Option) bool { return o.Name == "trace" }) {
 		set["trace"] = "yes"
 	}
-	maps.Copy(set, o.Set)
-	o.Set = set
-	if o.Engine == history.Native {
+	if o.Set = merged(set, o.Set); o.Engine == history.Native {
 		return nil
 	}
 	if o.Nemesis = slices.Clone(o.Nemesis); o.Swarm && len(o.Nemesis) == 0 {

@@ -39,17 +39,12 @@ func pick(seed int64, setting string, from systemfile.Values) (value string, pic
 // VarySet returns set with random values added for one seed, of the system's options that may vary.
 func VarySet(seed int64, s harness.System, set map[string]string) map[string]string {
 	varied := make(map[string]string)
-	options := variationsOf(s).Options
-	if !slices.ContainsFunc(options, func(o systemfile.Option) bool { return o.Vary != nil }) {
-		return DrawSet(seed, s, set)
-	}
-	for _, o := range options {
+	for _, o := range variationsOf(s).Options {
 		if value, ok := pick(seed, "set/"+o.Name, o.Vary); ok {
 			varied[o.Name] = value
 		}
 	}
-	maps.Copy(varied, set)
-	return varied
+	return merged(varied, set)
 }
 
 // DeclaredOptions returns the values that a soak may give to each option in a system's file.
@@ -69,52 +64,38 @@ func VariedOptions(s harness.System) []history.Option {
 	})
 }
 
-// WithExtremes returns the options with a random value for each of the system's options that has a
-// range, where [Options.Vary] leaves half of them alone. Each is its lower bound with a chance. It
-// keeps the options in given.
-func (o Options) WithExtremes(s harness.System, given map[string]string, lowestChance float64) Options {
-	set := make(map[string]string)
-	maps.Copy(set, o.Set)
+// Ranged returns the names of those of a system's options that have a range.
+func Ranged(s harness.System) []string {
+	return slices.Sorted(maps.Keys(Options{}.WithRanges(s, nil, func(systemfile.Option) string { return "any" }).Set))
+}
+
+// WithRanges returns the options with a new value for each of the system's that has a range, or
+// with its default if that value is empty. It keeps the options in given.
+func (o Options) WithRanges(s harness.System, given map[string]string, value func(systemfile.Option) string) Options {
+	set := merged(nil, o.Set)
 	for _, option := range variationsOf(s).Options {
-		if lowest, ranged := option.Vary.Lowest(); ranged {
-			r := history.Rand(o.Seed, "vary/extremes/"+option.Name)
-			if set[option.Name] = option.Vary.Pick(r); r.Float64() < lowestChance {
-				set[option.Name] = lowest[0]
+		if _, ranged := option.Vary.Lowest(); ranged {
+			if set[option.Name] = value(option); set[option.Name] == "" {
+				delete(set, option.Name)
 			}
 		}
 	}
-	maps.Copy(set, given)
-	o.Set = set
+	o.Set = merged(set, given)
 	return o
 }
 
-// WithLimits returns the options with the default for each of the system's options that has a
-// range. If low is set, those with a wide range get a low value instead, so that even a short run
-// sees the store's rare work. It keeps the options in given.
-func (o Options) WithLimits(s harness.System, given map[string]string, low bool) Options {
-	set := make(map[string]string)
-	maps.Copy(set, o.Set)
-	for _, option := range variationsOf(s).Options {
-		if values := option.Vary.Low(); low && values != nil {
-			set[option.Name] = values.Pick(history.Rand(o.Seed, "vary/low/"+option.Name))
-		} else if _, ranged := option.Vary.Lowest(); ranged {
-			delete(set, option.Name)
-		}
-	}
-	maps.Copy(set, given)
-	o.Set = set
+// WithDefaults returns the options with further values for --set, unless they have their own.
+func (o Options) WithDefaults(set map[string]string) Options {
+	o.Set = merged(set, o.Set)
 	return o
 }
 
-// WithSomeLowLimits is like [Options.WithLimits], but each limit is low only for half of all seeds.
-func (o Options) WithSomeLowLimits(s harness.System, given map[string]string) Options {
-	usual, low := o.WithLimits(s, given, false), o.WithLimits(s, given, true)
-	for name, value := range low.Set {
-		if history.Rand(o.Seed, "vary/some/"+name).IntN(2) == 0 {
-			usual.Set[name] = value
-		}
-	}
-	return usual
+// merged returns a new map with some values for --set, and with defaults for the others.
+func merged(defaults, set map[string]string) map[string]string {
+	all := make(map[string]string)
+	maps.Copy(all, defaults)
+	maps.Copy(all, set)
+	return all
 }
 
 // Sizes returns the cluster sizes that may be picked for a system: those that it states, and that
@@ -204,21 +185,6 @@ func (o Options) Vary() Options {
 	}
 	if value, ok := picked("durable-after", o.Fixed.DurableAfter, from.DurableAfter, defaultDurableAfter); ok {
 		o.DurableAfter, _ = time.ParseDuration(value)
-	}
-	return o
-}
-
-// WithSlowerTimers returns the options with the default in place of each very short time that was
-// picked for one of the system's. Such a timer can make an idle simulation ten times as expensive.
-// It keeps the options in given.
-func (o Options) WithSlowerTimers(s harness.System, given map[string]string) Options {
-	const shortest = 20 * time.Millisecond
-	o.Set = maps.Clone(o.Set)
-	for _, option := range variationsOf(s).Options {
-		_, ranged := option.Vary.Lowest()
-		if d, err := time.ParseDuration(o.Set[option.Name]); ranged && err == nil && d > 0 && d < shortest && given[option.Name] == "" {
-			delete(o.Set, option.Name)
-		}
 	}
 	return o
 }
