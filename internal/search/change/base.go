@@ -24,8 +24,8 @@ import (
 type Builds struct {
 	Own  trial.Build
 	Base *trial.Build // nil unless the soak tests a change
-	// Added lists the system's options that the base lacks, and Varied those with a range from
-	// which the soak picks.
+	// Added lists the system's options that the base lacks, and Varied those for which the soak
+	// picks a value.
 	Added, Varied []string
 	// Races lists the functions in which holds have made the base fail.
 	Races []string

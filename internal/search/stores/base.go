@@ -26,7 +26,8 @@ func (s Series) builds() (b change.Builds, base runspec.Spec, err error) {
 	if b.Own = (trial.Build{SystemFile: first.Test.SystemFile, Program: s.Options.Program}); err != nil || s.Base == "" {
 		return b, base, err
 	}
-	b.Varied = lists.Filter(runspec.Ranged(s.System), func(name string) bool { return s.Options.Set[name] == "" })
+	varied := lists.Map(runspec.VariedOptions(s.System), func(o history.Option) string { return o.Name })
+	b.Varied = lists.Filter(varied, func(name string) bool { return s.Options.Set[name] == "" })
 	switch b.Base = new(b.Own); {
 	case slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(s.Base)):
 		other, err := runspec.FindSystem(s.Base, "")

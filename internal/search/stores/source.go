@@ -32,7 +32,7 @@ func (s *Subject) searchSources() (all []soak.Source) {
 		{s.retries(), shares{}}, // always urgent
 		{s.sourceOf(series.upgrading(), series.Options.UpgradeFrom != "" && !series.OnlyStates), shares{6, 6, 5}},
 		{s.agenda(), shares{6, 6, 5}},
-		{s.sourceOf(s.sequenceOf(pick.Storms), s.hasStorms), shares{4, 4, 4}}, // they find most mistakes in consensus
+		{s.sourceOf(s.sequenceOf(pick.Storms), s.hasStorms), shares{3, 4, 4}}, // they find most mistakes in consensus
 		{s.states(false), shares{1, 6, 10}},                                   // a single node has most of its bugs in recovery
 		{s.states(true), shares{1, 1, 3}},
 		{s.checklists(), shares{0, 1, 6}},

@@ -25,13 +25,13 @@ type Item struct {
 	// and every disk model.
 	Opening int
 	// Weight says how often it is repeated once all items have had a run. 0 means never.
-	Weight int
-	Work   provoke.Work // zero unless its runs provoke some
-	Hit    provoke.Hit
+	Weight  int
+	Work    provoke.Work // zero unless its runs provoke some
+	Hit     provoke.Hit
+	Feature string // the only switch of its workload that is on, if not empty
 
 	style    *style            // nil for the runs of [Series.Run]
 	workload string            // of all its runs, if not empty
-	feature  string            // the only switch of that workload that is on, if not empty
 	set      map[string]string // options of the store that all its runs have
 	offset   uint64            // where it begins among the workloads and sizes, so that like items differ
 }
@@ -141,7 +141,7 @@ func (l lister) scenarios(styles ...*style) (all []Item) {
 func (l lister) features() (all []Item) {
 	name := lists.First(l.Workloads, func(name string) bool { return len(switchesOf(name, l.System)) > 0 })
 	for _, sw := range switchesOf(name, l.System) {
-		it := Item{Name: sw.Name + " alone", Opening: 1, Weight: 1, style: undisturbed, workload: name, feature: sw.Name}
+		it := Item{Name: sw.Name + " alone", Opening: 1, Weight: 1, style: undisturbed, workload: name, Feature: sw.Name}
 		if l.Cluster == history.Simulated { // they are cheap, and each seed has another mix of operations
 			it.Opening = 3
 		}

@@ -58,7 +58,7 @@ func (s Series) staging(it Item, n uint64, seed int64) runspec.Options {
 	}
 	if n < uint64(max(it.Opening, shortRuns)) {
 		limits := lowLimits
-		if st.scenarios && (n%2 == 0) == (st.opening == twice || it.feature != "") {
+		if st.scenarios && (n%2 == 0) == (st.opening == twice || it.Feature != "") {
 			limits = usualLimits
 		}
 		st.lengths, st.thresholds = st.lengths[:1], weights[thresholds]{{1, limits}}
@@ -107,8 +107,8 @@ func (s Series) withSwitches(o runspec.Options, it Item, n uint64) runspec.Optio
 	for _, sw := range switchesOf(o.Workload, s.System) {
 		on := r.IntN(2) == 0 && n >= uint64(it.Opening)
 		switch {
-		case it.feature != "":
-			on = sw.Name == it.feature
+		case it.Feature != "":
+			on = sw.Name == it.Feature
 		case sw.Bulk && it.Work.Activity == provoke.CatchUp:
 			on = true
 		case sw.Bulk: // it is expensive

@@ -64,11 +64,6 @@ func VariedOptions(s harness.System) []history.Option {
 	})
 }
 
-// Ranged returns the names of those of a system's options that have a range.
-func Ranged(s harness.System) []string {
-	return slices.Sorted(maps.Keys(Options{}.WithRanges(s, nil, func(systemfile.Option) string { return "any" }).Set))
-}
-
 // WithRanges returns the options with a new value for each of the system's that has a range, or
 // with its default if that value is empty. It keeps the options in given.
 func (o Options) WithRanges(s harness.System, given map[string]string, value func(systemfile.Option) string) Options {
