@@ -18,14 +18,14 @@ import (
 )
 
 // A run crawls if its nodes are so busy that simulated time hardly passes, as when a setting makes
-// a store compact its log without end. The measure is [Outcome.Work], which a busy machine does not
-// change.
+// a store compact its log without end. The measure is the work of their system calls, which neither
+// a busy machine nor large values change.
 
 var errCrawls = errors.New("the run was stopped, since its nodes kept so busy that simulated time hardly passed")
 
 // crawls reports whether a run does so after its set-up, and has cost far more than a usual one.
 func (r report) crawls(usual time.Duration) bool {
-	const least, timesUsual, timesSetUp = 5 * time.Second, 10, 10
+	const least, timesUsual, timesSetUp = 10 * time.Second, 10, 10
 	return r.SetUpWork > 0 && r.Work > max(least+timesUsual*usual, timesSetUp*r.SetUpWork) && r.Work-r.SetUpWork > r.Time/2
 }
 

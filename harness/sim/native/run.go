@@ -41,8 +41,8 @@ type report struct {
 	NeedsCopy     bool            `json:",omitempty"` // so may one with CopyImages
 	NeedsPatience bool            `json:",omitempty"` // or one with Patient
 	Time          time.Duration   `json:",omitempty"` // that has been simulated
-	Work          time.Duration   `json:",omitempty"` // so far; see Outcome
-	SetUpWork     time.Duration   `json:",omitempty"` // likewise
+	Work          time.Duration   `json:",omitempty"` // so far; see kernel.World.Steps
+	SetUpWork     time.Duration   `json:",omitempty"` // see Outcome
 	Saved         *place          `json:",omitempty"` // it waits for an order
 	Paused        *debugger.Pause `json:",omitempty"` // it waits for an order of its debugger
 	Dropped       bool            `json:",omitempty"` // its last snapshot

@@ -263,7 +263,7 @@ func (s *supervisor) resolve(name string) (netip.Addr, bool) {
 
 // tick reports the progress, and passes an interruption on to the harness.
 func (s *supervisor) tick() {
-	_ = s.reports.Encode(report{Time: s.world.Now() - s.origin, Work: s.world.Work(), SetUpWork: s.outcome.SetUpWork}) // it is killed if the reader exits
+	_ = s.reports.Encode(report{Time: s.world.Now() - s.origin, Work: s.world.Steps(), SetUpWork: s.outcome.SetUpWork}) // it is killed if the reader exits
 	select {
 	case <-s.signals:
 		if s.interrupted = time.Now(); s.harness != nil { // a command has none

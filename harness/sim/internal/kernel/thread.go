@@ -258,7 +258,7 @@ func (t *thread) record(result int64) {
 func (t *thread) moved(data []byte) {
 	if !t.machine.Harness {
 		t.sum = crc32.Update(t.sum, crc32.IEEETable, data)
-		t.world.work += time.Duration(len(data)) * dataWork
+		t.world.moved += int64(len(data))
 	}
 }
 

@@ -16,4 +16,7 @@ const (
 
 // Work estimates the CPU time that the world has taken, from what it has done. Unlike a
 // measurement, it is the same whenever a run is repeated, however busy the machine is.
-func (w *World) Work() time.Duration { return w.work }
+func (w *World) Work() time.Duration { return w.work + time.Duration(w.moved)*dataWork }
+
+// Steps is like Work, but leaves out the cost of the data, which depends mostly on the load.
+func (w *World) Steps() time.Duration { return w.work }

@@ -107,7 +107,8 @@ type World struct {
 	requests    map[uint64]*request
 	refused     []string // see Refused
 	watchdog    watchdog
-	work        time.Duration // see Work
+	work        time.Duration // see Steps
+	moved       int64         // bytes that nodes have sent or received
 	spareBuffer []byte        // for the next write to a disk
 	failure     error
 	snapshots   snapshot.Stack
