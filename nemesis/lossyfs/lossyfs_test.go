@@ -222,7 +222,7 @@ func TestPowerFailUnderLoad(t *testing.T) {
 				}
 			})
 		}
-		// The writers share this process with the file system, so a busy core slows them down a lot.
+		// The writers share this process with the file system, so a busy core slows them a lot.
 		for first, writes := f.Counts().Writes, f.Counts().Writes; writes <= first+100; writes = f.Counts().Writes {
 			waitUntil(t, "another write", func() bool { return f.Counts().Writes > writes })
 		}

@@ -99,8 +99,8 @@ type Job struct {
 	Secret   bool // messages may have secrets, so their bytes are not recorded
 	// Taped means that the run saves its [TapeFile]. It does not keep runs from sharing a snapshot.
 	Taped bool
-	// UsualWork, unless it is 0, is what similar runs have cost. A run of nodes is stopped if it costs
-	// far more than that, while simulated time hardly passes.
+	// UsualWork, unless it is 0, is what similar runs have cost. A run of nodes is stopped if it
+	// costs far more than that, while simulated time hardly passes.
 	UsualWork time.Duration `json:"-"`
 	// Stop, if not nil, ends the run early, and saves the state of the nodes.
 	Stop *Stop

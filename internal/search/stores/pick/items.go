@@ -209,7 +209,7 @@ func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
 			if opens(w) {
 				it.Opening = l.Known.Attempts(w)
 			}
-			// A run with bulk writes has only one catch-up. Without those, the second has megabytes.
+			// A run with bulk writes has one catch-up. Without those, the second has megabytes.
 			if it.Opening > 0 && (w.Activity == provoke.Serving || w.Activity == provoke.CatchUp && (l.Known.Provoked[w.Name] || !l.hasBulk())) {
 				it.Opening++
 			}

@@ -22,7 +22,7 @@ const (
 	listedOps   = 5    // operations of a stream that a plan shows as a sample
 )
 
-// BesideLane has work that overlaps with that in [history.ProvokeLane], in plans of earlier releases.
+// BesideLane has work that overlaps with that in [history.ProvokeLane], in earlier releases.
 const BesideLane = "beside"
 
 // Plan returns everything that the run will do.
