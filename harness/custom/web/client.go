@@ -18,6 +18,7 @@ import (
 	"rift/harness/internal/ops"
 	"rift/harness/internal/unary"
 	"rift/internal/history/exchange"
+	"rift/internal/history/lastwrite"
 )
 
 // client is one connection to one node. It makes one attempt for each operation.
@@ -81,7 +82,7 @@ func (c *client) cas(ctx context.Context, op history.Op, values map[string]strin
 	r := c.requests["cas"]
 	if string(pair[0]) == "null" {
 		if r = c.requests[create]; r == nil {
-			return nil, fmt.Errorf("the system file has no request for %s (a cas on a missing key) (%w)", create, harness.ErrDidNotHappen)
+			return nil, fmt.Errorf("%s (a cas on a missing key) (%w)", lastwrite.NoCreate, harness.ErrDidNotHappen)
 		}
 	}
 	versioned := r.uses(version)

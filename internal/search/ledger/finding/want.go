@@ -182,9 +182,7 @@ func (w Want) whyUntested(run *history.Run, report checker.Report) string {
 		if stats, ran := resultOf(report, "stats"); ran && stats.Verdict != checker.Valid {
 			return prose.Lead(stats.Summary)
 		}
-		if slices.ContainsFunc(ops, func(o history.Operation) bool {
-			return lastwrite.FunctionOf(o) == lastwrite.Create && !lastwrite.Mismatched(o)
-		}) {
+		if slices.ContainsFunc(ops, lastwrite.CouldCreate) {
 			w.Involves = []string{lastwrite.Create} // that checker counts it as a cas
 		}
 	}

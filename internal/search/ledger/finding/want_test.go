@@ -8,6 +8,7 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/history/faultclass"
+	"rift/internal/history/lastwrite"
 	"rift/internal/search/ledger/tally"
 )
 
@@ -48,6 +49,16 @@ func TestAPassNeedsEvidenceAndAFailureTheSameGuarantee(t *testing.T) {
 		if got, why := Judge(addAndList("", c.add), checker.NewReport(c.results, nil), wanted...); got != c.want {
 			t.Errorf("case %d: got %d (%s), want %d", i, got, why, c.want)
 		}
+	}
+}
+
+func TestAClientWithoutCreateCanPass(t *testing.T) {
+	create := []byte("[null,1]")
+	run := &history.Run{History: history.History{
+		{Type: history.Invoke, F: "cas", Value: create}, {Index: 1, Type: history.Fail, F: "cas", Value: create, Error: lastwrite.NoCreate},
+	}}
+	if got, why := Judge(run, checker.Report{Verdict: checker.Valid}, Want{}); got != tally.Passed {
+		t.Errorf("got %d: %s", got, why)
 	}
 }
 
