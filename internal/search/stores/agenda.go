@@ -43,11 +43,11 @@ func (s *Subject) agenda() soak.Source {
 // turns returns how many turns an item has had in this soak.
 func (s *Subject) turns(it pick.Item) int { return s.record.Turns[it.Name] + s.unfit[it.Name] }
 
-// opens reports whether an item's next run belongs to the opening. Once a feature has failed
-// without faults, further runs would only show the same.
+// opens reports whether an item's next run belongs to the opening. Once a feature or some work has
+// failed, further runs would probably show the same.
 func (s *Subject) opens(it pick.Item) bool {
 	failed := func(r ledger.Run) bool { return r.Source == it.Name && r.Outcome == ledger.OutcomeInvalid }
-	return s.turns(it) < it.Opening && (it.Feature == "" || !slices.ContainsFunc(s.record.Runs, failed))
+	return s.turns(it) < it.Opening && (it.Feature+it.Work.Name == "" || !slices.ContainsFunc(s.record.Runs, failed))
 }
 
 // byPriority returns the items in the order of their next runs. Among the untried ones, those that

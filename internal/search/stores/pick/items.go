@@ -75,8 +75,8 @@ func (s Series) Items() []Item {
 	broad := interleave(l.workloads(), l.settings())
 	early := min(len(broad), len(hits))
 	return slices.Concat(
-		first, l.scenarios(objectCrashes), l.moreObjectErrors(), l.features(), rest, probes, last,
-		interleave(broad, hits[:early]), l.scenarios(races), []Item{random}, hits[early:],
+		first, l.scenarios(objectCrashes), l.moreObjectErrors(), l.features(), rest, probes,
+		interleave(broad, hits[:early]), last, l.scenarios(races), []Item{random}, hits[early:],
 	)
 }
 
