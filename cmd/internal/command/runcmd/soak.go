@@ -79,9 +79,9 @@ func (a app) soakCommand() *cobra.Command {
 		Use:   "soak [SYSTEM | -- COMMAND]",
 		Short: "Search a store or a command for bugs, and list each with its cause",
 		Long: `Runs tests for an hour, or until --time or --runs is reached. In short runs, it
-tries every kind of fault, each workload, both ends of each setting, crash states
-and storms of faults. It then injects faults into each kind of the store's work. It
-says which guarantees held, and lists one finding for each cause of a failure.
+tries every kind of fault, each workload, both ends of each setting, crash
+states and storms of faults. It reports which guarantees held, and lists one
+finding for each cause of a failure.
 
 Your store runs in the simulation, on all cores, if this machine can do that, and
 otherwise on real nodes. The reference node divides --time between both.

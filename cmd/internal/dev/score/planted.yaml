@@ -34,7 +34,7 @@
   make: bin/score/planted-raft
   flags: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft --set bug=read-old-ack
   control: cmd/internal/dev/score/planted/raft/store.yaml --bin bin/score/planted-raft
-  proof: --plan cmd/internal/dev/score/planted/raft/plans/read-old-ack.plan -w register --time 4s --rate 60 -c 4n
+  proof: --plan cmd/internal/dev/score/planted/raft/plans/read-old-ack.plan -w register --time 4s --rate 100 -c 10n
 
 - name: raft-sync-error-ignored
   system: planted Raft
