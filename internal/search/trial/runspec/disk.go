@@ -36,7 +36,7 @@ func (o Options) setDisk(t *history.Test, plan []history.PlannedFault) error {
 	switch {
 	case o.DurableAfter < 0:
 		return usage.Errorf("invalid --durable-after %s: must be positive, or 0 for never", o.DurableAfter)
-	case disk == HostDisk && o.DurableAfter > 0:
+	case disk == HostDisk && o.DurableAfter > 0 && o.Fixed.DurableAfter: // a soak may pick it before it shortens a plan
 		return usage.Errorf("--durable-after %s needs a lossy disk: add --disk ext4, xfs, btrfs or strict", o.DurableAfter)
 	}
 	if disk != HostDisk {

@@ -29,7 +29,7 @@ func TestDiskFlags(t *testing.T) {
 		{"ext5", 0, power, "", `invalid --disk "ext5" (did you mean "ext4"?)`},
 	} {
 		var test history.Test
-		err := Options{Disk: c.disk, DurableAfter: c.after}.setDisk(&test, c.plan)
+		err := Options{Disk: c.disk, DurableAfter: c.after, Fixed: Fixed{DurableAfter: true}}.setDisk(&test, c.plan)
 		if (err == nil) != (c.wrong == "") || err != nil && !strings.Contains(err.Error(), c.wrong) {
 			t.Errorf("--disk %s --durable-after %s: error %v, want %q", c.disk, c.after, err, c.wrong)
 		}
