@@ -167,6 +167,18 @@ func (p *Point) Counts() Counts {
 	return c
 }
 
+// FailsOften reports whether so many of the setup's states have failed that one bug probably hides
+// the others there.
+func (s *Setup) FailsOften() bool {
+	const many = 8
+	failed := 0
+	for _, p := range s.Points {
+		counts := p.Counts()
+		failed += counts[Invalid] + counts[Suspect]
+	}
+	return failed >= many
+}
+
 // AtRequest reports whether the point is a request or a response, whose name is its Path.
 func (p *Point) AtRequest() bool { return p.When == history.OnRequest || p.When == history.OnResponse }
 

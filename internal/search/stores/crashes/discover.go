@@ -23,8 +23,9 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 		return
 	}
 	recording, elsewhere := len(record.Points) == 0, make(map[history.CrashPoint]bool)
+	hiding := p.hiding()
 	for setup, point := range p.record.Points() {
-		elsewhere[point.CrashPoint] = elsewhere[point.CrashPoint] || setup != record
+		elsewhere[point.CrashPoint] = elsewhere[point.CrashPoint] || setup != record && (setup != hiding || s.differs != inOptions)
 	}
 	passed := slices.Clone(run.Points)
 	slices.SortStableFunc(passed, func(a, b history.PointCount) int { return cmp.Compare(a.First, b.First) })
