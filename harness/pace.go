@@ -68,7 +68,13 @@ func (r *run) awaitHealth(ctx context.Context, healthy func() bool) bool {
 	budget := max(time.Duration(r.Test.Time), minRestBudget, limit) - (r.faults.Delay() - r.failovers.waited())
 	waiting, cancel := sched.WithTimeout(ctx, min(budget, limit))
 	defer cancel()
-	if !r.awaitQuietly(waiting, func() bool { return healthy() || !r.callOperator(ctx) && len(r.cluster.down()) > 0 }) {
+	polls := 0
+	lacksNode := func() bool { // asking the simulation costs as much as an operation
+		const every = 5
+		polls++
+		return polls%every == 1 && len(r.cluster.down()) > 0
+	}
+	if !r.awaitQuietly(waiting, func() bool { return healthy() || !r.callOperator(ctx) && lacksNode() }) {
 		r.stuck = r.record.Now()
 	}
 	return healthy()

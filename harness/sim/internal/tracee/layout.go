@@ -26,7 +26,7 @@ const (
 // FreeAddress returns the address for a new mapping: the hint if there is room, or else the highest
 // one with room. It returns 0 if there is none.
 func (t *Thread) FreeAddress(hint, size uint64) uint64 {
-	all := t.Mappings()
+	all := t.ranges()
 	hint, size = hint&^(pageSize-1), (size+pageSize-1)&^(pageSize-1)
 	overlaps := func(m Mapping) bool { return m.Start < hint+size && hint < m.End }
 	if size < highestAddress && lowestAddress <= hint && hint <= highestAddress-size && !slices.ContainsFunc(all, overlaps) {

@@ -130,15 +130,7 @@ func (m Mapping) Protection() (p uint64) {
 
 // Mappings lists the memory of the thread's process.
 func (t *Thread) Mappings() (all []Mapping) {
-	text, err := os.ReadFile(t.Proc("maps"))
-	if err != nil {
-		Failf("list the memory of thread %d: %w", t.ID, err)
-	}
-	hex := func(s string) uint64 {
-		n, _ := strconv.ParseUint(s, 16, 64) // the kernel has written it
-		return n
-	}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(t.readMaps()) {
 		f := append(strings.SplitN(strings.TrimSuffix(line, "\n"), " ", 6), "")
 		start, end, _ := strings.Cut(f[0], "-")
 		major, minor, _ := strings.Cut(f[3], ":")
@@ -147,4 +139,27 @@ func (t *Thread) Mappings() (all []Mapping) {
 		all = append(all, Mapping{hex(start), hex(end), hex(f[2]), f[1], device, inode.Of(device, number), strings.TrimLeft(f[5], " ")})
 	}
 	return all
+}
+
+// ranges is like [Thread.Mappings], but is cheaper, and returns only their addresses.
+func (t *Thread) ranges() (all []Mapping) {
+	for line := range strings.Lines(t.readMaps()) {
+		start, rest, _ := strings.Cut(line, "-")
+		end, _, _ := strings.Cut(rest, " ")
+		all = append(all, Mapping{Start: hex(start), End: hex(end)})
+	}
+	return all
+}
+
+func (t *Thread) readMaps() string {
+	text, err := os.ReadFile(t.Proc("maps"))
+	if err != nil {
+		Failf("list the memory of thread %d: %w", t.ID, err)
+	}
+	return string(text)
+}
+
+func hex(s string) uint64 {
+	n, _ := strconv.ParseUint(s, 16, 64) // the kernel has written it
+	return n
 }
