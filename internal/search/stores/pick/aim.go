@@ -50,7 +50,7 @@ func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
 		*st, t.name = *objectErrors, firstWithKills
 		st.lengths = weights[time.Duration]{{1, factor * time.Minute}} // the rarer requests have their turn late
 	case a.LastWrites: // with few clients, few operations overlap
-		twoEach := runspec.Traffic{Clients: values{"2n"}, Rate: values{"90..120"}}
+		twoEach := runspec.Traffic{Clients: values{"2n"}, Rate: values{"50..60"}}
 		st.loads, st.thresholds[0].value = weights[load]{{1, load{twoEach, twoEach}}}, usualLimits
 	case a.Lags:
 		st.lengths[0].value, st.thresholds[0].value, st.loads = factor*lagTime, mostLowest, weights[load]{{1, full}}

@@ -28,7 +28,7 @@ var chains = &style{
 // forChains fits a run of chains to the time that the store takes for a failover, and returns its
 // load.
 func (s Series) forChains(o runspec.Options) (runspec.Options, weights[load]) {
-	const failovers, longest, perFailover = 50, 5 * time.Minute, 10
+	const failovers, longest, perFailover = 50, 5 * time.Minute, 7
 	pace := paceOf(o, cmp.Or(s.Failover, nemesis.ChainPace))
 	return s.paced(o, pace, min(failovers*pace, longest), perFailover/pace.Seconds())
 }

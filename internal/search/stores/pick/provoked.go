@@ -14,7 +14,7 @@ import (
 
 // concentrated has the settings of the runs that repeat one kind of work. With few operations
 // between them, a run affords more repetitions.
-var concentrated = staged(10*time.Second, style{name: "concentrated", faults: choice.all, loads: weights[load]{{1, few}, {2, sparse}, {1, spells}}})
+var concentrated = staged(8*time.Second, style{name: "concentrated", faults: choice.all, loads: weights[load]{{1, few}, {2, sparse}, {1, spells}}})
 
 // storeOf returns what a plan may do in a run with some options. It leaves out the faults whose
 // targets the user has chosen, and those that would excuse a violation.

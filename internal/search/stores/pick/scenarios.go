@@ -13,11 +13,11 @@ import (
 var (
 	few = load{
 		real:      runspec.Traffic{Clients: values{"12..24"}, Rate: values{"200..600"}},
-		simulated: runspec.Traffic{Clients: values{"24..40"}, Rate: values{"40..70"}},
+		simulated: runspec.Traffic{Clients: values{"16..28"}, Rate: values{"35..55"}},
 	}
 	fewAtOnce = load{
 		real:      crowded.real,
-		simulated: runspec.Traffic{Clients: values{"24..40"}, Rate: values{"60..120"}, Clump: values{"40ms..120ms"}},
+		simulated: runspec.Traffic{Clients: values{"16..28"}, Rate: values{"45..80"}, Clump: values{"40ms..120ms"}},
 	}
 	// A run of a few seconds needs more operations for a verdict.
 	briefLoad    = weights[load]{{1, load{few.real, runspec.Traffic{Clients: values{"24..40"}, Rate: values{"90..120"}}}}}

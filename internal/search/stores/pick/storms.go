@@ -48,7 +48,7 @@ func (c choice) storm() []string {
 // That time varies with the store's settings, so the pace does too. A slow store gets fewer
 // failovers, since even idle time costs, and every storm gets about as many operations.
 func (s Series) forStorm(o runspec.Options) (runspec.Options, weights[load]) {
-	const failovers, fewestFailovers, usualLength, operations = 20, 12, 20 * time.Second, 220
+	const failovers, fewestFailovers, usualLength, operations = 15, 12, 15 * time.Second, 130
 	measured := cmp.Or(max(time.Duration(s.Learned.Quickest), s.Failover/3), nemesis.ChainPace) // the quickest may be luck
 	pace := paceOf(o, time.Duration(float64(measured)*(0.4+0.6*history.Rand(o.Seed, "soak/pace").Float64())))
 	length := min(failovers*pace, max(usualLength, fewestFailovers*pace))
