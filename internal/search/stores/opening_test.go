@@ -113,20 +113,6 @@ func TestStormsShareTheOpeningOnceAFailoverIsMeasured(t *testing.T) {
 	}
 }
 
-// Such a run is shortened after its settings have been picked, and may lose the faults that those
-// were picked for.
-func TestEachStormAndChainIsAValidTest(t *testing.T) {
-	s := simulatedFile(t, replicated+"durable: true\nrecovery: 10s\n")
-	s.Failover = 100 * time.Millisecond
-	for n := 1; n <= 60; n++ {
-		for _, it := range []pick.Item{pick.Storms, pick.Chains} {
-			if _, err := s.try(it, n); err != nil {
-				t.Errorf("%s %d: %v", it.Name, n, err)
-			}
-		}
-	}
-}
-
 func TestTheFirstPassHasBothEndsOfEachRangeAndACatchUpWithMegabytes(t *testing.T) {
 	runs := eachItem(t, begun(t, simulatedFile(t, replicated), t.TempDir()))
 	for _, end := range []string{"10", "100000"} {

@@ -12,6 +12,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/crashstate"
 	"rift/internal/search/trial/runspec"
 )
@@ -108,6 +109,27 @@ func TestABranchIsBlamedAlone(t *testing.T) {
 	record, _ := f.branch(t, simulatedSetups(t), nil)
 	if got := with(record, crashstate.Invalid); !slices.Equal(got, []string{"rename power one loss=names"}) || len(with(record, crashstate.Suspect)) > 0 {
 		t.Errorf("it blames %v, and suspects %v", got, with(record, crashstate.Suspect))
+	}
+}
+
+func TestTheNextSetupRepeatsThePointsOfOneThatKeepsFailing(t *testing.T) {
+	c := newScenario()
+	c.Options.Engine = history.Native
+	all := c.setups(t)
+	setups := []Setup{all[0], lists.First(all[1:], func(s Setup) bool { return s.differs == inOptions })}
+	failing := func(faults []history.PlannedFault) checker.Verdict {
+		if slices.ContainsFunc(faults, func(f history.PlannedFault) bool { return f.Kind == diskError || f.Args["loss"] == "names" }) {
+			return checker.Invalid
+		}
+		return checker.Valid
+	}
+	for want, f := range map[int]*fake{0: {}, 2: {verdict: failing}} {
+		record, _ := f.branch(t, setups[:1], nil)
+		p := NewPlanner(setups, record)
+		second := p.recordOf(setups[1])
+		if p.discover(setups[1], second, &history.Run{Points: fakePoints[:3]}); len(second.Points) != want {
+			t.Errorf("the second setup has %d points after %v", len(second.Points), record.Counts())
+		}
 	}
 }
 

@@ -23,9 +23,10 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 		return
 	}
 	recording, elsewhere := len(record.Points) == 0, make(map[history.CrashPoint]bool)
-	hiding := p.hiding()
+	first := p.recordOf(p.setups[0])
+	replacesFirst := s.branches() && s.differs == inOptions && first.FailsOften()
 	for setup, point := range p.record.Points() {
-		elsewhere[point.CrashPoint] = elsewhere[point.CrashPoint] || setup != record && (setup != hiding || s.differs != inOptions)
+		elsewhere[point.CrashPoint] = elsewhere[point.CrashPoint] || setup != record && (setup != first || !replacesFirst)
 	}
 	passed := slices.Clone(run.Points)
 	slices.SortStableFunc(passed, func(a, b history.PointCount) int { return cmp.Compare(a.First, b.First) })

@@ -48,14 +48,14 @@ const slow = time.Second
 
 // tasks returns what is left to do, in order.
 func (p *Planner) tasks() (all []task) {
-	led, costly, hiding := false, slices.ContainsFunc(p.setups, Setup.HasPeers), p.hiding()
+	led, costly := false, slices.ContainsFunc(p.setups, Setup.HasPeers)
 	for i := range p.setups {
 		s := p.setup(i)
 		record, behind := p.recordOf(s), s.rank
 		if !led && len(record.Points) > 0 { // it stands in for the first setup if that has failed
 			behind, led = 0, true
 		}
-		if record == hiding {
+		if i == 0 && s.branches() && record.FailsOften() { // the next setup tries the same points
 			behind = lastRank
 		}
 		if !record.Recorded {
@@ -89,15 +89,6 @@ func (p *Planner) tasks() (all []task) {
 		return cmp.Or(a.rank-b.rank, p.waits(a)-p.waits(b), cmp.Compare(p.usage(a), p.usage(b)), a.rarity()-b.rarity(), cmp.Compare(a.cost, b.cost))
 	})
 	return all
-}
-
-// hiding returns the record of the first setup if that fails often, and else nil. Its remaining
-// states then wait, and the next setup with other options tries the same points.
-func (p *Planner) hiding() *crashstate.Setup {
-	if first := p.setup(0); first.branches() && p.recordOf(first).FailsOften() {
-		return p.recordOf(first)
-	}
-	return nil
 }
 
 // turns counts the states of a setup by their kinds. A store may have hundreds of points, so the

@@ -38,3 +38,12 @@ func TestDiskFlags(t *testing.T) {
 		}
 	}
 }
+
+// A soak shortens a storm or a chain after it has picked its settings. The plan may then have lost
+// the faults that needed a lossy disk.
+func TestAPickedDurableAfterNeedsNoLossyDisk(t *testing.T) {
+	var test history.Test
+	if err := (Options{DurableAfter: time.Second}).setDisk(&test, []history.PlannedFault{{Kind: "kill"}}); err != nil || test.Disk != "" || test.DurableAfter != 0 {
+		t.Errorf("got disk %q, durable after %v: %v", test.Disk, test.DurableAfter, err)
+	}
+}
