@@ -23,10 +23,9 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 		return
 	}
 	recording, elsewhere := len(record.Points) == 0, make(map[history.CrashPoint]bool)
-	first := p.recordOf(p.setups[0])
-	replacesFirst := s.branches() && s.differs == inOptions && first.FailsOften()
+	replacesFirst := s.branches() && s.differs == inOptions && p.recordOf(p.setups[0]).FailsOften()
 	for setup, point := range p.record.Points() {
-		elsewhere[point.CrashPoint] = elsewhere[point.CrashPoint] || setup != record && (setup != first || !replacesFirst)
+		elsewhere[point.CrashPoint] = elsewhere[point.CrashPoint] || setup != record && (setup.Name != p.setups[0].Name || !replacesFirst)
 	}
 	passed := slices.Clone(run.Points)
 	slices.SortStableFunc(passed, func(a, b history.PointCount) int { return cmp.Compare(a.First, b.First) })
