@@ -43,12 +43,12 @@ func without(options map[string]string, names []string) map[string]string {
 	return fewer
 }
 
-// The limits of a comparison. A first one soon gives up, since a shrunk run fails more often and
-// costs less.
+// The limits of a comparison. A first one gives up if failures are expensive, since a shrunk run
+// costs less. But that run may also fail less often, so each failure of the change buys more time.
 const (
 	firstCost, finalCost = 8 * time.Second, 90 * time.Second
 	finalTries           = 200
-	triesPerFailure      = 3 // a first one ends if the change fails less often than that
+	triesPerFailure      = 3 // a first one gets as many tries, and twice as many for each failure
 )
 
 // origins has the origin of a failure for each answer to whether the base has it.
@@ -194,14 +194,11 @@ func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b fi
 			b.Obstacle = e.WhySkipped("the base build")
 		}
 		c.steer(b.Own, b.Base.All())
-		patience := time.Duration(1)
-		if b.Own.Failed >= 4*(1+b.Base.Failed) { // the answer is near
-			patience = 2
-		}
+		lead := time.Duration(1 + max(0, b.Own.Failed-2*b.Base.Failed)) // the larger it is, the nearer is the answer
 		if c.save(b); before.Origin == "" {
-			return c.pool.Spent()-began >= patience*firstCost || ran >= triesPerFailure*(1+b.Own.Failed)
+			return c.pool.Spent()-began >= lead*firstCost || ran >= triesPerFailure*(1+2*b.Own.Failed)
 		}
-		return time.Duration(b.Cost) >= patience*finalCost || ran >= triesPerFailure*(2+counted)
+		return time.Duration(b.Cost) >= finalCost+lead*firstCost || ran >= triesPerFailure*(2+counted)
 	})
 	if err == nil && before.Origin != "" && b.Obstacle == "" {
 		b.Origin = origins[tally.OfBase(b.Base, b.Own, true)]
