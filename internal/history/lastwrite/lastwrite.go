@@ -103,15 +103,17 @@ func Mismatched(o history.Operation) bool { return strings.HasPrefix(o.Error, "m
 // changes reports whether an operation that may only read has changed anything. It is true for all
 // other functions.
 func changes(o history.Operation) bool {
-	switch o.F {
-	case "dequeue":
-		return len(o.Output) > 0 && string(o.Output) != "null"
-	case "txn":
+	if o.F == "txn" {
 		var steps [][]any
 		_ = json.Unmarshal(o.Input, &steps) // the checkers report a malformed one
 		return slices.ContainsFunc(steps, func(step []any) bool { return len(step) > 0 && step[0] != "r" })
 	}
-	return true
+	return !FoundEmpty(o)
+}
+
+// FoundEmpty reports whether an operation should have taken a value from a queue, but got none.
+func FoundEmpty(o history.Operation) bool {
+	return (o.F == "dequeue" || o.F == "abandon") && (len(o.Output) == 0 || string(o.Output) == "null")
 }
 
 // wouldShow reports whether the history would show that a write was lost at some time. The write

@@ -186,8 +186,9 @@ func (w Want) whyUntested(run *history.Run, report checker.Report) string {
 			w.Involves = []string{lastwrite.Create} // that checker counts it as a cas
 		}
 	}
+	succeeded := lists.Filter(ops, func(o history.Operation) bool { return o.Type == history.OK && !lastwrite.FoundEmpty(o) })
 	for _, f := range w.Involves {
-		if !slices.ContainsFunc(ops, func(o history.Operation) bool { return o.Type == history.OK && lastwrite.FunctionOf(o) == f }) {
+		if !slices.Contains(lists.Map(succeeded, lastwrite.FunctionOf), f) {
 			return fmt.Sprintf("No %s ever succeeded.", f)
 		}
 	}

@@ -79,6 +79,15 @@ func TestAnOrdinaryCasIsNoEvidenceAboutCreate(t *testing.T) {
 	}
 }
 
+func TestAnAbandonThatGetsNoValueIsNoEvidence(t *testing.T) {
+	for value, want := range map[string]tally.Result{"7": tally.Passed, "null": tally.Untested} {
+		run := &history.Run{History: history.History{{Type: history.Invoke, F: "abandon"}, {Index: 1, Type: history.OK, F: "abandon", Value: []byte(value)}}}
+		if got, why := Judge(run, checker.Report{Verdict: checker.Valid}, Want{Involves: []string{"abandon"}}); got != want {
+			t.Errorf("an abandon of %s gives %d: %s", value, got, why)
+		}
+	}
+}
+
 func TestABugKeepsItsIDWhicheverCheckerNoticesIt(t *testing.T) {
 	stale, diverged := violating("set", "stale", history.ReadsCurrent), violating("convergence", divergence, history.ReplicasAgree)
 	crash := violating(nodeLogs, "crash-signal", history.NoCrashes)
