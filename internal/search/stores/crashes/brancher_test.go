@@ -12,7 +12,6 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/base/lists"
 	"rift/internal/history/crashstate"
 	"rift/internal/search/trial/runspec"
 )
@@ -112,11 +111,9 @@ func TestABranchIsBlamedAlone(t *testing.T) {
 	}
 }
 
-func TestTheNextSetupRepeatsThePointsOfOneThatKeepsFailing(t *testing.T) {
-	c := newScenario()
-	c.Options.Engine = history.Native
-	all := c.setups(t)
-	setups := []Setup{all[0], lists.First(all[1:], func(s Setup) bool { return s.differs == inOptions })}
+func TestAnotherWorkloadRepeatsThePointsOfOneThatKeepsFailing(t *testing.T) {
+	setups := slices.Repeat(simulatedSetups(t), 2)
+	setups[1].Name, setups[1].options.Workload = "another", "register"
 	failing := func(faults []history.PlannedFault) checker.Verdict {
 		if slices.ContainsFunc(faults, func(f history.PlannedFault) bool { return f.Kind == diskError || f.Args["loss"] == "names" }) {
 			return checker.Invalid

@@ -23,7 +23,7 @@ func (p *Planner) discover(s Setup, record *crashstate.Setup, run *history.Run) 
 		return
 	}
 	recording, elsewhere := len(record.Points) == 0, make(map[history.CrashPoint]bool)
-	replacesFirst := s.branches() && s.differs == inOptions && p.recordOf(p.setups[0]).FailsOften()
+	replacesFirst := s.branches() && s.options.Workload != p.setups[0].options.Workload && p.recordOf(p.setups[0]).FailsOften()
 	for setup, point := range p.record.Points() {
 		elsewhere[point.CrashPoint] = elsewhere[point.CrashPoint] || setup != record && (setup.Name != p.setups[0].Name || !replacesFirst)
 	}

@@ -55,7 +55,8 @@ func (p *Planner) tasks() (all []task) {
 		if !led && len(record.Points) > 0 { // it stands in for the first setup if that has failed
 			behind, led = 0, true
 		}
-		if i == 0 && s.branches() && record.FailsOften() { // the next setup tries the same points
+		otherWorkload := func(other Setup) bool { return !other.requests && other.options.Workload != s.options.Workload }
+		if i == 0 && s.branches() && slices.ContainsFunc(p.setups, otherWorkload) && record.FailsOften() { // that one tries the same points
 			behind = lastRank
 		}
 		if !record.Recorded {
