@@ -198,7 +198,8 @@ func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b fi
 		if c.save(b); before.Origin == "" {
 			return c.pool.Spent()-began >= lead*firstCost || ran >= triesPerFailure*(1+2*b.Own.Failed)
 		}
-		return time.Duration(b.Cost) >= finalCost+lead*firstCost || ran >= triesPerFailure*(2+counted)
+		farApart := b.Base.Failed > 0 && tally.OfBase(b.Base, b.Own, true) == tally.Undecided // a few more failures will decide
+		return time.Duration(b.Cost) >= finalCost+lead*firstCost && !farApart || ran >= triesPerFailure*(2+counted)
 	})
 	if err == nil && before.Origin != "" && b.Obstacle == "" {
 		b.Origin = origins[tally.OfBase(b.Base, b.Own, true)]
