@@ -70,8 +70,8 @@ type comparison struct {
 	// number firstProbe on, unless that is 0.
 	suspects   []string
 	firstProbe int
-	// chosenAt is how many tries had passed on the change when one failed with a suspect's holds.
-	passed, chosenAt int
+	own        tally.Tally // the change's tries so far
+	chosenAt   int         // how many had passed when one failed with a suspect's holds
 }
 
 // Compare tries a run's failure on the base build: with the same seed, and if that passes, with
@@ -198,8 +198,7 @@ func (c *comparison) measure(ctx context.Context, before finding.Baseline) (b fi
 		if c.save(b); before.Origin == "" {
 			return c.pool.Spent()-began >= lead*firstCost || ran >= triesPerFailure*(1+2*b.Own.Failed)
 		}
-		farApart := b.Base.Failed > 0 && tally.OfBase(b.Base, b.Own, true) == tally.Undecided // a few more failures will decide
-		return time.Duration(b.Cost) >= finalCost+lead*firstCost && !farApart || ran >= triesPerFailure*(2+counted)
+		return time.Duration(b.Cost) >= finalCost+lead*firstCost || ran >= triesPerFailure*(2+counted)
 	})
 	if err == nil && before.Origin != "" && b.Obstacle == "" {
 		b.Origin = origins[tally.OfBase(b.Base, b.Own, true)]

@@ -100,9 +100,8 @@ func Check(ctx context.Context, p *trial.Pool, r ledger.Reproducer, b trial.Buil
 		t.anywhere, e.AnyPass, e.Earlier.OfControl.Tries = true, true, rarerAnywhere*(r.Rate.Tries+2)
 		err = e.Run(ctx, need.tries, done)
 	}
-	result := fix.Result{Failing: e.Failing()}
-	result.Outcome, result.Reason = outcomeOf(e, r.Rate, need.rule(e.OfBuild, e.OfControl))
-	return result, err
+	outcome, reason := outcomeOf(e, r.Rate, need.rule(e.OfBuild, e.OfControl))
+	return fix.Result{Outcome: outcome, Reason: reason, Failing: e.Failing()}, err
 }
 
 // outcomeOf words the answer of a check. before is the rate of the build that had the failure.

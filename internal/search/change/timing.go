@@ -29,7 +29,9 @@ func (c *comparison) Timing(n int, onBase bool) (history.Test, error) {
 		t = c.short(t)
 	case generated.Plan == "" && len(generated.Nemesis) > 0:
 		generated.Seed, generated.Branch = t.Seed, nil
-		t = generated
+		if t = generated; c.own.Failed > 0 { // clients may notice rare damage only in a longer run
+			t.Time *= history.Duration(min(max(1, c.own.Tries/(2*c.own.Failed)), 4))
+		}
 	}
 	if onBase {
 		t = c.ForBase(t)
@@ -40,16 +42,16 @@ func (c *comparison) Timing(n int, onBase bool) (history.Test, error) {
 // Narrow implements [fix.Subject].
 func (c *comparison) Narrow(failure *history.Run) {
 	if c.tries.Narrow(failure); c.firstProbe > 0 && !c.anywhere && failure.Test.NamesHolds() {
-		c.failure.Held, c.chosenAt = failure.Test.Holds, c.passed
+		c.failure.Held, c.chosenAt = failure.Test.Holds, c.own.Passed()
 	}
 }
 
 // steer decides on the holds of the next tries, given the change's tally after some.
 func (c *comparison) steer(own tally.Tally, done int) {
-	switch c.passed = own.Passed(); {
+	switch c.own = own; {
 	case c.firstProbe == 0 && own.Failed == 0 && own.Tries >= triesBeforeProbes && c.held() == nil:
 		c.firstProbe = done + 1
-	case c.firstProbe > 0 && c.held() != nil && c.passed-c.chosenAt >= passesToGiveUp:
+	case c.firstProbe > 0 && c.held() != nil && own.Passed()-c.chosenAt >= passesToGiveUp:
 		c.failure.Held = nil
 	}
 }

@@ -68,3 +68,23 @@ func TestTheTriesOfARareRace(t *testing.T) {
 		t.Errorf("after further passes, the tries hold threads in %q, want all suspects", holds())
 	}
 }
+
+func TestTheTriesOfARareFailureAreLonger(t *testing.T) {
+	const length = history.Duration(10 * time.Second)
+	generated := history.Test{Nodes: 3, Engine: history.Native, Time: length, Nemesis: []string{"kill"}}
+	pattern := generated
+	pattern.Nemesis, pattern.Plan = nil, "at 1s kill leader for 1s\n"
+	all, err := newTries(nil, pattern, finding.Failure{}, finding.Want{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for own, factor := range map[tally.Tally]history.Duration{{Tries: 3}: 1, {Failed: 3, Tries: 4}: 1, {Failed: 2, Tries: 8}: 2, {Failed: 1, Tries: 90}: 4} {
+		c := &comparison{tries: all, original: generated}
+		c.steer(own, own.Tries)
+		for _, onBase := range []bool{false, true} {
+			if try, err := c.Timing(2, onBase); err != nil || try.Time != factor*length {
+				t.Errorf("after %+v, a try takes %v (%v), want %v", own, try.Time, err, factor*length)
+			}
+		}
+	}
+}
