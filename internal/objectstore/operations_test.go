@@ -14,6 +14,19 @@ import (
 	"testing"
 )
 
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func expect(t testing.TB, got, want any) {
+	if t.Helper(); fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("got %.200v, want %.200v", fmt.Sprint(got), fmt.Sprint(want))
+	}
+}
+
 // exchange serves a request such as "GET /data", with a body and lines of headers. It returns the
 // status, the headers and the body of the response.
 func exchange(s *Server, request, body, headers string) string {

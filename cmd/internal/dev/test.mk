@@ -12,7 +12,7 @@ SLOW_TESTS := $(E2E)/... ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harnes
 
 # Packages that `test` does not even link: those whose tests are all long, the tools that measure Rift itself, and the optional
 # features of the reference node, which is complete.
-ALL_LONG    := harness/internal/(docker|ssh)|cmd/internal/dev/protocols
+ALL_LONG    := harness/internal/(docker|ssh)|cmd/internal/dev/(changes|protocols)
 TOOLS       := cmd/internal/dev/(consensus|consensus/mutate|coverage|kubelab|machines|mutants|score|soakuntil|verdicts)
 NODE_EXTRAS := cmd/nodecmd|internal/gitsync.*|node/(client|lock|values|internal/(console|etcdapi|etcdsnap|gateway.*|lsm|scratch))
 LONG_ONLY   := ^rift/($(ALL_LONG)|$(TOOLS)|$(NODE_EXTRAS))$$

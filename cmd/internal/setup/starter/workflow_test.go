@@ -2,7 +2,6 @@ package starter
 
 import (
 	"errors"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rhysd/actionlint"
 	"go.yaml.in/yaml/v3"
 
 	"rift/harness/need"
@@ -100,36 +98,6 @@ func TestTheSoakKeepsTheJobsEnvironment(t *testing.T) {
 		out, err := cmd.CombinedOutput()
 		if want := "soak|kv.yaml|" + path + "|" + token + "|"; string(out) != want || cmd.ProcessState.ExitCode() != 1 {
 			t.Errorf("%s: got %q, %v; want %q and rift's exit code", name, out, err, want)
-		}
-	}
-}
-
-func TestWorkflowsPassActionlint(t *testing.T) {
-	const root = "../../../.."
-	linter, err := actionlint.NewLinter(io.Discard, &actionlint.LinterOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	project, err := actionlint.NewProject(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	generated := Plan{Name: "kv", Field: "program", Value: "./kv", Build: "go build -o kv ."}.workflow("kv.yaml")
-	texts := map[string]string{"generated": generated, "below": Plan{Subdirectory: "my kv"}.workflow("kv.yaml"), "broken": strings.Replace(generated, "github.run_id", "github.run", 1)}
-	files, _ := filepath.Glob(root + "/.github/workflows/*.yml")
-	for _, file := range append(files, root+"/docs/examples/parts/matrix.yml") {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		texts[file] = string(text)
-	}
-	for name, text := range texts {
-		if strings.Contains(text, "-latest") {
-			t.Errorf("%s does not pin its runner", name)
-		}
-		if problems, err := linter.Lint(name, []byte(text), project); err != nil || (len(problems) > 0) != (name == "broken") {
-			t.Errorf("%s: %v, %v", name, problems, err)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package objectstore
+package protocols
 
 import (
 	"cmp"
@@ -24,9 +24,11 @@ import (
 
 	"rift/harness/need"
 	"rift/internal/base/lists"
+	"rift/internal/objectstore"
 )
 
-// The expected results are those of AWS's API reference, and of its guide to conditional requests.
+// These tests use the built-in S3 service through AWS's SDKs. The expected results are those of the
+// API reference, and of its guide to conditional requests.
 
 var bucket, key = new("data"), new("a key/with+signs%.bin")
 
@@ -38,7 +40,7 @@ type sdk struct {
 
 // newSDK uses TLS if the SDK is to send its checksums after chunks.
 func newSDK(t *testing.T, listen func(http.Handler) *httptest.Server) sdk {
-	server := listen(New([]string{*bucket}, ""))
+	server := listen(objectstore.New([]string{*bucket}, ""))
 	t.Cleanup(server.Close)
 	return sdk{t, s3.New(s3.Options{
 		BaseEndpoint: &server.URL, Region: "us-east-1", HTTPClient: server.Client(), RetryMaxAttempts: 1,
@@ -177,6 +179,7 @@ func TestListingsHaveEachKeyOnce(t *testing.T) {
 }
 
 func TestMultipartUploads(t *testing.T) {
+	const minPart = 5 << 20
 	c, ctx, large := newSDK(t, httptest.NewTLSServer), t.Context(), strings.Repeat("a", minPart)
 	id := must(c.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{Bucket: bucket, Key: key})).UploadId
 	upload := func(number int32, content string) types.CompletedPart {
@@ -209,7 +212,7 @@ func TestMultipartUploads(t *testing.T) {
 func TestBoto3(t *testing.T) {
 	python := need.Program(t, "/usr/bin/python3")
 	need.Machine(t, exec.Command(python, "-c", "import boto3").Run())
-	server := httptest.NewServer(New(nil, ""))
+	server := httptest.NewServer(objectstore.New(nil, ""))
 	defer server.Close()
 	script := exec.Command(python, "testdata/boto.py", server.URL)
 	script.Env = []string{"AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b", "AWS_DEFAULT_REGION=us-east-1", "AWS_EC2_METADATA_DISABLED=true", "HOME=" + t.TempDir()}
