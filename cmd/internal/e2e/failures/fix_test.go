@@ -149,6 +149,15 @@ func TestABugThatHasOnlyMovedIsNotFixed(t *testing.T) {
 	e2e.Expect(t, e2e.ExitInvalid, "The new build fails with the kill fault", "replay", dir, "--bin", moved, "--store", t.TempDir())
 }
 
+func TestAFixThatEndsWithARestartIsNotFixed(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := e2e.CrashStore(t, "log", "sync-first")
+	partial := filepath.Join(filepath.Dir(file), "partial")
+	e2e.Rebuild(t, partial, "tail_size += b.size;", `static size_t first; if (!first) first = tail_size; if (first <= 8) flush(tail); tail_size += b.size;`)
+	e2e.Expect(t, e2e.ExitInvalid, "The new build fails with the faults repeated", "replay", lostWrite(t, file), "--bin", partial, "--store", t.TempDir())
+}
+
 func TestAStoreThatDoesNotStartLeavesReports(t *testing.T) {
 	t.Parallel()
 	file, store := e2e.TutorialStore(t, "import sys\n", `import sys; sys.exit("::error::\x1b[31m no config")`+"\n"), t.TempDir()

@@ -31,7 +31,7 @@ func (t *Subject) Around(ctx context.Context, b *trial.Build, own *history.Run) 
 	if err != nil {
 		return nil, err
 	}
-	s := &search{t, workAt(work.calm), slices.Concat(t.longer(), t.anywhere()), make(map[Step]bool), make(map[string]bool)}
+	s := &search{t, workAt(work.calm), slices.Concat(t.longer(), t.anywhere(), t.repeated()), make(map[Step]bool), make(map[string]bool)}
 	s.add(t.firstMoves(work)...)
 	return s, nil
 }

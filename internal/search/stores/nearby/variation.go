@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/diskmodel"
 	"rift/internal/search/fix"
 	"rift/internal/search/replay"
@@ -27,6 +28,8 @@ const (
 const fewFaults = 4
 
 func crashes(f history.PlannedFault) bool { return f.Kind == kill || f.Kind == power }
+
+func waits(f history.PlannedFault) bool { return f.Trigger != nil }
 
 func movable(f history.PlannedFault) bool {
 	return crashes(f) || f.Kind == diskFull || f.Kind == diskError && f.Args["op"] != "read"
@@ -72,11 +75,37 @@ func (t *Subject) longer() (all []fix.Variation) {
 		faults, total := extended(t.faults, lasts, history.Duration(extra))
 		changed := t.with(faults)
 		changed.Time += total
-		if changed, err := replay.Neighbour(changed, ownLoad(n)); err == nil {
-			all = append(all, fix.Variation{Test: changed, What: fmt.Sprintf("with faults that last %s longer", extra)})
+		all = append(all, underOwnLoad(changed, n, 1, fmt.Sprintf("with faults that last %s longer", extra))...)
+	}
+	return all
+}
+
+// underOwnLoad returns some neighbours of a test that have the workload's own load.
+func underOwnLoad(t history.Test, first, count int, what string) (all []fix.Variation) {
+	for n := range count {
+		if changed, err := replay.Neighbour(t, ownLoad(first+n)); err == nil {
+			all = append(all, fix.Variation{Test: changed, What: what})
 		}
 	}
 	return all
+}
+
+// repeated returns variations with several rounds of a test's crashes, since a fix may hold only
+// for most writes, or until the first restart.
+func (t *Subject) repeated() []fix.Variation {
+	const tries, rounds, rest = 4, 6, history.Duration(time.Second)
+	cheap := t.pattern.Nodes == 1 && t.pattern.Cluster == history.Simulated && len(t.faults) <= fewFaults
+	if !cheap || !slices.ContainsFunc(t.faults, crashes) || slices.ContainsFunc(t.faults, waits) {
+		return nil
+	}
+	period := rest + slices.Max(lists.Map(t.faults, func(f history.PlannedFault) history.Duration { return f.At + f.For }))
+	faults := slices.Repeat(t.faults, rounds)
+	for i := range faults {
+		faults[i].At += period * history.Duration(i/len(t.faults))
+	}
+	changed := t.with(faults)
+	changed.Time += period * (rounds - 1)
+	return underOwnLoad(changed, 0, tries, "with the faults repeated")
 }
 
 // extended returns a plan in which some faults last longer, and how much longer it is at most. A
@@ -104,19 +133,14 @@ func extended(plan []history.PlannedFault, some func(history.PlannedFault) bool,
 
 // anywhere returns variations that hold threads anywhere, if the test names the places. A change
 // may move a race into another function.
-func (t *Subject) anywhere() (all []fix.Variation) {
+func (t *Subject) anywhere() []fix.Variation {
 	const tries, minTime = 10, 2 * time.Second
 	if !t.pattern.NamesHolds() {
 		return nil
 	}
 	changed := t.plain()
 	changed.Holds, changed.Time = []string{history.AllHolds}, max(changed.Time, history.Duration(minTime))
-	for n := range tries {
-		if changed, err := replay.Neighbour(changed, ownLoad(n)); err == nil {
-			all = append(all, fix.Variation{Test: changed, What: "with threads held in other places"})
-		}
-	}
-	return all
+	return underOwnLoad(changed, 0, tries, "with threads held in other places")
 }
 
 // A move puts one fault of a plan at a crash point.

@@ -49,3 +49,24 @@ func TestALongPlanMovesOneFaultOfEachSort(t *testing.T) {
 		t.Errorf("got the plans %q, want %q", kinds, want)
 	}
 }
+
+func TestCrashesAreRepeated(t *testing.T) {
+	for plan, want := range map[string]int{
+		"at 2s power n1 for 100ms\n":                       6,
+		"at 1s pause n1 for 3s\nat 2s kill n1 for 100ms\n": 12,
+		"at 2s pause n1 for 1s\n":                          0,
+	} {
+		single := testWith(t, plan)
+		single.pattern.Nodes, single.pattern.Cluster = 1, history.Simulated
+		all := single.repeated()
+		if (len(all) > 0) != (want > 0) {
+			t.Errorf("%q has %d variations", plan, len(all))
+		}
+		for _, v := range all {
+			faults, err := nemesis.Expand(v.Test.Plan, 1, time.Duration(v.Test.Time))
+			if err != nil || len(faults) != want || faults[want/6].At < faults[0].At+faults[0].For {
+				t.Errorf("%q became (%v)\n%s", plan, err, v.Test.Plan)
+			}
+		}
+	}
+}
