@@ -83,3 +83,13 @@ func InTurns[T any, K comparable](list []T, key func(T) K) []T {
 	}
 	return slices.Concat(turns...)
 }
+
+// CountTrue returns how many values of a map are true.
+func CountTrue[K comparable](m map[K]bool) (n int) {
+	for _, value := range m {
+		if value {
+			n++
+		}
+	}
+	return n
+}

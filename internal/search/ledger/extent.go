@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 )
 
@@ -59,11 +60,11 @@ func Tried(s *Soak) string {
 		operations += r.Succeeded
 	}
 	states := s.Enumeration.Counts()
-	of(countTrue(s.Faults), len(s.Faults), plural.Count(len(s.Faults), "kind")+" of fault")
+	of(lists.CountTrue(s.Faults), len(s.Faults), plural.Count(len(s.Faults), "kind")+" of fault")
 	if len(s.Enumeration.Requests()) == 0 {
 		of(states.Tried(), states.Total(), plural.Count(states.Total(), "known crash state"))
 	}
-	of(countTrue(s.Requests), len(s.Requests), plural.Count(len(s.Requests), "combination")+" of request and fault")
+	of(lists.CountTrue(s.Requests), len(s.Requests), plural.Count(len(s.Requests), "combination")+" of request and fault")
 	had := plural.Count(operations, "successful operation")
 	if n := s.Replication.Failovers; n > 0 {
 		had += " and " + plural.Count(n, "failover")
@@ -72,15 +73,6 @@ func Tried(s *Soak) string {
 		return fmt.Sprintf("The runs had %s.", had)
 	}
 	return fmt.Sprintf("Tried %s, with %s.", prose.List(parts), had)
-}
-
-func countTrue(all map[string]bool) (n int) {
-	for _, is := range all {
-		if is {
-			n++
-		}
-	}
-	return n
 }
 
 // Ineffective returns the kinds of fault that some run planned, and that took effect in none.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"rift/internal/search/ledger"
+	"rift/internal/search/ledger/finding"
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/trial"
 )
@@ -21,12 +22,7 @@ type repeat struct {
 
 // hasNewSymptom reports whether a run has a symptom like none that has been confirmed.
 func (s *Soak) hasNewSymptom(run ledger.Run) bool {
-	for _, f := range run.Failures {
-		if !slices.ContainsFunc(s.symptoms, f.Like) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(run.Failures, func(f finding.Failure) bool { return !slices.ContainsFunc(s.symptoms, f.Like) })
 }
 
 // nextRepeat returns the repeat that should begin now. shrinks is the number of the run that would

@@ -148,12 +148,7 @@ var takeovers = []string{"partition", "pause", "kill"}
 
 // takeover returns the first candidate that can cause a failover by itself, or "".
 func (c choice) takeover() string {
-	for _, kind := range takeovers {
-		if alone := (choice{candidates: c.only(kind)}); len(alone.kindsOf("failovers")) > 0 {
-			return kind
-		}
-	}
-	return ""
+	return lists.First(takeovers, func(kind string) bool { return len(choice{candidates: c.only(kind)}.kindsOf("failovers")) > 0 })
 }
 
 // firstFailover takes the leader away until it has been replaced.

@@ -7,6 +7,7 @@ import (
 	"rift/checker"
 	"rift/checker/txn"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/nemesis"
 )
 
@@ -58,13 +59,7 @@ func overlaps(r *history.Run) bool {
 // addSweepExtent adds to the reason of a report without a violation how much of a message sweep
 // was done.
 func addSweepExtent(r *history.Run, report *checker.Report) {
-	all, tried := nemesis.SweepExtent(r.Test.Nemesis, r.Requests), 0
-	for _, was := range all {
-		if was {
-			tried++
-		}
-	}
-	if len(all) > 0 && report.Verdict != checker.Invalid {
-		report.Reason += fmt.Sprintf(" It tried %d of %d combinations of request and fault.", tried, len(all))
+	if all := nemesis.SweepExtent(r.Test.Nemesis, r.Requests); len(all) > 0 && report.Verdict != checker.Invalid {
+		report.Reason += fmt.Sprintf(" It tried %d of %d combinations of request and fault.", lists.CountTrue(all), len(all))
 	}
 }

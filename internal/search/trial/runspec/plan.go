@@ -127,13 +127,8 @@ func (s Spec) fit(faults []history.PlannedFault) []history.PlannedFault {
 
 // FaultKinds returns the kinds of fault in a plan's main phase, in order of first appearance.
 func FaultKinds(faults []history.PlannedFault) []string {
-	var kinds []string
-	for _, f := range faults {
-		if f.Phase == "" && !slices.Contains(kinds, f.Kind) {
-			kinds = append(kinds, f.Kind)
-		}
-	}
-	return kinds
+	main := lists.Filter(faults, func(f history.PlannedFault) bool { return f.Phase == "" })
+	return lists.AddOnce(nil, lists.Map(main, func(f history.PlannedFault) string { return f.Kind })...)
 }
 
 // Main returns the generator of the main phase: the test's explicit operations, or else the
