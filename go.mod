@@ -2,6 +2,9 @@ module rift
 
 go 1.26.0
 
+// Tests change this directory while the linters list the packages.
+ignore ./bin
+
 require (
 	github.com/HdrHistogram/hdrhistogram-go v1.4.0
 	github.com/agnivade/levenshtein v1.2.2
