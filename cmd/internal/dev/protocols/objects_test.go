@@ -67,7 +67,7 @@ func TestACrashFollowsEachFailedWrite(t *testing.T) {
 func TestFaultsReachTheServiceOnRealNodes(t *testing.T) {
 	need.Machine(t, harness.LocalAble())
 	p := newProject(t, objectsSource, objectsFile)
-	// A single lost write may be overwritten before the final reads, so a node loses all for a while.
+	// One lost write may be overwritten, so a node loses all its writes for a while.
 	plan := p.withPlan(`at 1s on request:"PUT /data/" s3-error one status=503 times=12 for 3s`)
 	p.rift(1, "run kv.yaml --cluster local --set retries=hopeful -w durability --time 6s --rate 50 --op-timeout 10s"+plan, "S3 refused PUT /data/")
 }
