@@ -42,7 +42,7 @@ type SoakGroup = ledger.Group
 type SoakPlace = ledger.Place
 
 // A SoakAvoidance counts the runs that a soak has Skipped because they had the Conditions of a
-// frequent failure. What names that failure.
+// frequent failure. What names that failure. Only the soaks of earlier releases skipped any.
 type SoakAvoidance = ledger.Avoidance
 
 // SoakCounts counts a soak's finished runs by outcome: Valid, Invalid, Unknown, Interrupted and

@@ -11,7 +11,7 @@ import (
 )
 
 // An Avoidance counts the runs that a soak has skipped, since they would probably have repeated a
-// frequent failure.
+// frequent failure. Only the soaks of earlier releases skipped any.
 type Avoidance struct {
 	What string `json:"what"` // the Alike of the runs with the failure
 	// Conditions lists the flags and the kinds of fault that all runs with the failure had.

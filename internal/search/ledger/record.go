@@ -85,7 +85,7 @@ type Soak struct {
 	Misbehaviour []Group `json:"misbehaviour,omitempty"`
 	// Unproven groups the other runs that were inconclusive, or could not run, for the same reason.
 	Unproven []Group `json:"unproven"`
-	// Avoided lists the frequent failures because of which runs were skipped.
+	// Avoided lists the frequent failures because of which an earlier release skipped runs.
 	Avoided []Avoidance `json:"avoided,omitempty"`
 	// Assertions records whether each assertion in the system's own code held in any run.
 	Assertions map[string]bool `json:"assertions,omitempty"`

@@ -24,12 +24,12 @@ import (
 // agenda returns the source for all items, or for the runs with the faults that the user has fixed.
 func (s *Subject) agenda() soak.Source {
 	if len(s.items) == 0 {
-		return s.sourceOf(withAllFaults("", s.series.Run), !s.series.OnlyStates)
+		return s.sourceOf(sequence{"", s.series.Run}, !s.series.OnlyStates)
 	}
 	from := soak.Source{Name: "search", Members: lists.Map(s.items, func(it pick.Item) string { return it.Name }), Opening: s.stage() == opening}
 	from.Next = func(int) (run Run, err error) {
 		for _, it := range s.byPriority() {
-			if run, err = s.draw(s.sequenceOf(it)); err == nil {
+			if run, err = s.nextOf(s.sequenceOf(it)); err == nil {
 				return s.boots.share(run), nil
 			}
 			s.log.Info("cannot try an item of the search", "item", it.Name, "error", err)
@@ -91,9 +91,9 @@ func (s *Subject) usualCosts() map[string]float64 {
 
 // sequenceOf returns the runs of an item. After its opening, they continue those of earlier soaks.
 func (s *Subject) sequenceOf(it pick.Item) sequence {
-	return sequence{name: it.Name, opening: it.Opening, run: func(n int, without []string) (Run, error) {
+	return sequence{name: it.Name, run: func(n int) (Run, error) {
 		series := s.series
-		if series.Without = slices.Concat(without, s.ineffective()); n > it.Opening {
+		if series.Without = s.ineffective(); n > it.Opening {
 			n += s.memory.Earlier[it.Name]
 		}
 		series.Workloads = s.usableWorkloads()

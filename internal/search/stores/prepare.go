@@ -185,5 +185,5 @@ func (s Series) firstRun() (Run, error) {
 	if subject.listItems(); s.Seeds != nil || len(subject.items) == 0 {
 		return s.Run(1)
 	}
-	return subject.sequenceOf(subject.byPriority()[0]).run(1, nil)
+	return subject.sequenceOf(subject.byPriority()[0]).run(1)
 }

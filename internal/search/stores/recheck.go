@@ -134,3 +134,8 @@ func recheckCase(path string, c regression.Case, own trial.Build) soak.Recheck {
 		return result, err
 	}}
 }
+
+// includes reports whether a list has all of some names.
+func includes(list, names []string) bool {
+	return !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(list, name) })
+}

@@ -3,6 +3,7 @@ package stores
 import (
 	"slices"
 
+	"rift/harness/history"
 	"rift/internal/base/lists"
 	"rift/internal/search/soak"
 	"rift/internal/search/stores/pick"
@@ -58,16 +59,18 @@ func (s *Subject) stage() stage {
 
 // A sequence is a source whose runs follow from their numbers.
 type sequence struct {
-	name    string
-	opening int // how many of its runs are never skipped
-	// run returns its run number n, from 1, if possible without some kinds of fault. The same
-	// number gives the same run, as long as the soak has learned nothing new about its store.
-	run func(n int, without []string) (Run, error)
+	name string
+	// run returns its run number n, from 1. The same number gives the same run, as long as the soak
+	// has learned nothing new about its store.
+	run func(n int) (Run, error)
 }
 
-// withAllFaults returns a sequence that cannot leave out faults.
-func withAllFaults(name string, run func(n int) (Run, error)) sequence {
-	return sequence{name: name, run: func(n int, _ []string) (Run, error) { return run(n) }}
+// nextOf returns the next run of a sequence.
+func (s *Subject) nextOf(q sequence) (Run, error) {
+	turn := s.record.Turns[q.name]
+	run, err := q.run(s.part.Number(turn))
+	run.Source, run.Turn, run.RepeatsLater = q.name, turn, run.Test.Engine == history.Native
+	return run, err
 }
 
 // sourceOf returns the source of a sequence's runs, if the soak has those.
@@ -76,7 +79,7 @@ func (s *Subject) sourceOf(q sequence, has bool) soak.Source {
 		return soak.Source{}
 	}
 	return soak.Source{Name: q.name, Next: func(int) (Run, error) {
-		run, err := s.draw(q)
+		run, err := s.nextOf(q)
 		return s.boots.share(run), err
 	}}
 }
@@ -84,17 +87,17 @@ func (s *Subject) sourceOf(q sequence, has bool) soak.Source {
 // sequenceNamed returns the item or the other sequence that has a name.
 func (s *Subject) sequenceNamed(name string) (sequence, bool) {
 	all := lists.Map(append(slices.Clip(s.items), pick.Storms, pick.Chains), s.sequenceOf)
-	return lists.Find(append(all, withAllFaults("", s.series.Run), s.series.upgrading(), s.series.deploying()), func(q sequence) bool { return q.name == name })
+	return lists.Find(append(all, sequence{"", s.series.Run}, s.series.upgrading(), s.series.deploying()), func(q sequence) bool { return q.name == name })
 }
 
 // upgrading returns the runs that start with the older version.
 func (s Series) upgrading() sequence {
 	s.upgrades = true
-	return withAllFaults("upgrades", s.Run)
+	return sequence{"upgrades", s.Run}
 }
 
 // deploying returns the runs of the reference node's other deployments.
-func (s Series) deploying() sequence { return withAllFaults("deployments", s.Deployment) }
+func (s Series) deploying() sequence { return sequence{"deployments", s.Deployment} }
 
 // statesSource is the name of the [Enumeration] among a soak's sources.
 const statesSource = "crash states"

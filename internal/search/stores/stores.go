@@ -163,7 +163,7 @@ func (s *Subject) Sources() []soak.Source {
 	}
 	if s.simulatesNext() {
 		return []soak.Source{{Name: roundsSource, Next: func(int) (Run, error) {
-			run, err := s.draw(withAllFaults(roundsSource, s.series.Rounds.Run))
+			run, err := s.nextOf(sequence{roundsSource, s.series.Rounds.Run})
 			run.RepeatsLater = false
 			return run, err
 		}}}
@@ -212,7 +212,7 @@ func (s *Subject) Again(was ledger.Run) (run Run, err error) {
 	case was.Source == absenceSource && s.hasAbsence:
 		return s.series.absence(was.Number, s.record.Untried())
 	case found:
-		if run, err = from.run(s.part.Number(was.Turn), nil); errors.Is(err, pick.ErrUnfit) {
+		if run, err = from.run(s.part.Number(was.Turn)); errors.Is(err, pick.ErrUnfit) {
 			break
 		}
 		if run.Test.Seed != was.Seed && run.Test.Workload == was.Workload { // it has shared the boot of another run
