@@ -24,6 +24,10 @@ const (
 	CleanupTime = 3 * time.Minute
 )
 
+// A signal that follows the first within this time is a duplicate. The command timeout, for
+// example, signals its child and then the whole process group.
+const duplicateWithin = 250 * time.Millisecond
+
 // A Program describes how a process responds to signals.
 type Program struct {
 	Name    string      // begins the message about a forced exit
@@ -67,21 +71,30 @@ func (p Program) await(l *limits, signals <-chan os.Signal, exit <-chan int) int
 	if p.Stopping != nil {
 		go p.Stopping(l.current()) // it may block on a full pipe
 	}
-	select {
-	case code := <-exit:
-		return code
-	case s := <-signals:
-		return 128 + int(s.(syscall.Signal)) // as a shell reports death by a signal
-	case <-l.expired(CleanupTime + SaveTime):
+	for expired := l.expired(CleanupTime + SaveTime); ; {
+		select {
+		case code := <-exit:
+			return code
+		case s := <-signals:
+			if time.Since(began) > duplicateWithin {
+				return 128 + int(s.(syscall.Signal)) // as a shell reports death by a signal
+			}
+		case <-expired:
+			p.reportForced(time.Since(began))
+			return p.Forced
+		}
 	}
+}
+
+// reportForced prints that the program has not stopped within some time.
+func (p Program) reportForced(waited time.Duration) {
 	printed := make(chan struct{})
 	go func() {
 		defer close(printed)
-		fmt.Fprintf(os.Stderr, "\n%s: interrupted; exiting without finishing after %s\n", p.Name, time.Since(began).Round(time.Second))
+		fmt.Fprintf(os.Stderr, "\n%s: interrupted; exiting without finishing after %s\n", p.Name, waited.Round(time.Second))
 	}()
 	select {
 	case <-printed:
 	case <-time.After(time.Second): // nobody reads standard error
 	}
-	return p.Forced
 }

@@ -31,9 +31,10 @@ var programs = map[string]func(context.Context) int{
 		defer Allow(ctx, time.Hour)()
 		fmt.Println("ready")
 		<-ctx.Done()
-		fmt.Println("cleaning")
-		time.Sleep(time.Hour)
-		return 0
+		for {
+			fmt.Println("cleaning")
+			time.Sleep(duplicateWithin)
+		}
 	},
 	"building": func(ctx context.Context) int {
 		build := exec.CommandContext(ctx, "sh", "-c", "sleep 3600 & echo ready; wait")
@@ -80,6 +81,20 @@ func TestProgramsExit(t *testing.T) {
 			if err := cmd.Wait(); cmd.ProcessState.ExitCode() != want {
 				t.Errorf("%v, want exit code %d", err, want)
 			}
+		})
+	}
+}
+
+func TestOnlyALaterSignalEndsTheCleanup(t *testing.T) {
+	for delay, want := range map[time.Duration]int{time.Millisecond: 0, time.Second: 128 + int(syscall.SIGTERM)} {
+		bubble.Test(t, func(t *testing.T) {
+			signals, exit := make(chan os.Signal, 1), make(chan int, 1)
+			time.AfterFunc(delay, func() { signals <- syscall.SIGTERM })
+			time.AfterFunc(2*time.Second, func() { exit <- 0 })
+			if code := (Program{Forced: forced}).await(newLimits(time.Minute), signals, exit); code != want {
+				t.Errorf("with a signal after %s: exit code %d, want %d", delay, code, want)
+			}
+			time.Sleep(time.Hour) // for the timers
 		})
 	}
 }
