@@ -121,9 +121,9 @@ func TestTheFirstPassHasBothEndsOfEachRangeAndACatchUpWithMegabytes(t *testing.T
 		}
 	}
 	if !slices.ContainsFunc(firstRuns(t, simulatedFile(t, replicated)), func(r Run) bool {
-		return r.Source == "catch-up" && r.Test.Options[workloads.MixOption] == workloads.BulkMix
+		return r.Source == "catch-up" && r.Test.Options[workloads.MixOption] == workloads.BulkMix && r.Test.Options["log"] == "10"
 	}) {
-		t.Error("the opening has no catch-up with bulk writes")
+		t.Error("the opening has no catch-up with bulk writes and the shortest log")
 	}
 }
 

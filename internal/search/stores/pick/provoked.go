@@ -69,7 +69,7 @@ func (s Series) provoking(it Item, n uint64, seed int64) (runspec.Options, error
 // style to suit. It is for a store that has no cheaper way to write in bulk.
 func (s Series) withMegabytes(st *style) Series {
 	if s.Options.Set[workloads.LargestOption] != workloads.SmallValues {
-		st.loads = weights[load]{{1, bulky}}
+		st.loads, st.thresholds = weights[load]{{1, bulky}}, weights[thresholds]{{1, lowestLimits}}
 		s.Options = s.Options.WithDefaults(map[string]string{workloads.MixOption: workloads.BulkMix, workloads.LargestOption: "64kB"})
 	}
 	return s

@@ -80,12 +80,13 @@ type load struct{ real, simulated runspec.Traffic }
 type thresholds int
 
 const (
-	someDefault thresholds = iota // half of them keep their default
-	manyLowest                    // all vary, and half of them are at their lower bound
-	mostLowest                    // nearly all are
-	lowLimits                     // those with a wide range are low, so that even a short run sees rare work
-	someLow                       // half of them are low, since one low limit can hide what another shows
-	usualLimits                   // no compaction or snapshot then hides what a fault did to a log
+	someDefault  thresholds = iota // half of them keep their default
+	manyLowest                     // all vary, and half of them are at their lower bound
+	mostLowest                     // nearly all are
+	lowLimits                      // those with a wide range are low, so that even a short run sees rare work
+	lowestLimits                   // those are at their lower bound, for a run with few operations
+	someLow                        // half of them are low, since one low limit can hide what another shows
+	usualLimits                    // no compaction or snapshot then hides what a fault did to a log
 )
 
 // withLimits returns some options with those of the store's that have a range picked anew.
@@ -95,7 +96,7 @@ func (s Series) withLimits(o runspec.Options, limits thresholds) runspec.Options
 	}
 	return o.WithRanges(s.System, s.Options.Set, func(option systemfile.Option) string {
 		switch r := history.Rand(o.Seed, "vary/limits/"+option.Name); {
-		case limits == manyLowest && r.Float64() < 0.5, limits == mostLowest && r.Float64() < 0.85:
+		case limits == manyLowest && r.Float64() < 0.5, limits == mostLowest && r.Float64() < 0.85, limits == lowestLimits && option.Vary.Low() != nil:
 			return option.Vary.Bound(false)
 		case limits == manyLowest, limits == mostLowest:
 			return option.Vary.Pick(r)
