@@ -11,21 +11,15 @@ import (
 	"rift/internal/base/lists"
 )
 
-// A Comparison is the result of comparing replicas by what they returned at the end of a run.
-type Comparison struct {
-	Keys int // that several nodes have returned
-	// Difference describes the first key on which they differ, in a sentence, or is empty.
-	Difference string
-}
-
-// CompareReads compares the final reads of a run's nodes. It needs a workload whose data changes
-// only when clients write it. A write without a response may still take effect between two reads,
-// so a single change of such a key is no difference.
-func CompareReads(run *history.Run) (c Comparison) {
+// FinalDifference returns a sentence about the first key for which a run's nodes gave different
+// final reads, or "". It needs a workload whose data changes only when clients write it. A write
+// without a response may still take effect between two reads, so a single change of such a key is
+// no difference.
+func FinalDifference(run *history.Run) string {
 	final, ended := lists.Find(run.Phases, func(p history.Phase) bool { return p.Name == history.FinalPhase })
 	stable := slices.Contains(run.Test.Guarantees, history.WritesSurvive) || slices.Contains(run.Test.Guarantees, history.ReadsCurrent)
 	if !ended || !stable || len(Replicas(run.Test)) == 0 {
-		return c
+		return ""
 	}
 	ops, _ := run.History.Operations() // a malformed history shows nothing
 	reads, pending := make(map[[2]string][]history.Operation), make(map[string]bool)
@@ -43,19 +37,15 @@ func CompareReads(run *history.Run) (c Comparison) {
 	for _, request := range order {
 		all := reads[request]
 		first := all[0]
-		if !slices.ContainsFunc(all, func(o history.Operation) bool { return o.Node != first.Node }) {
-			continue
-		}
-		c.Keys++
 		want := contentOf(first)
 		same := func(o history.Operation) bool { return contentOf(o) == want }
 		other, differs := lists.Find(all, func(o history.Operation) bool { return o.Node != first.Node && !same(o) })
 		returns := differs && slices.ContainsFunc(all, func(o history.Operation) bool { return o.Index > other.End && same(o) })
-		if c.Difference == "" && differs && (returns || !pending[first.Key] && !pending[""]) {
-			c.Difference = fmt.Sprintf("%s and %s returned different data for %s after all faults were healed.", first.Node, other.Node, cmp.Or(first.Key, "the final read"))
+		if differs && (returns || !pending[first.Key] && !pending[""]) {
+			return fmt.Sprintf("%s and %s returned different data for %s after all faults were healed.", first.Node, other.Node, cmp.Or(first.Key, "the final read"))
 		}
 	}
-	return c
+	return ""
 }
 
 // contentOf returns the result of a read, with the elements of a set in order.

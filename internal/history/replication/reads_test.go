@@ -14,14 +14,13 @@ func TestFinalReadsCompareTheReplicas(t *testing.T) {
 	for _, c := range []struct {
 		write  history.Type
 		reads  string // of n1, n2 and so on
-		keys   int
 		differ bool
 	}{
-		{history.OK, "[1,2] [2,1] [1,2]", 1, false},
-		{history.OK, "[1,2]", 0, false},
-		{history.OK, "[1] [1,2] [1,2]", 1, true},
-		{history.Info, "[1] [1,2] [1,2]", 1, false},
-		{history.Info, "[1] [1,2] [1]", 1, true},
+		{history.OK, "[1,2] [2,1] [1,2]", false},
+		{history.OK, "[1,2]", false},
+		{history.OK, "[1] [1,2] [1,2]", true},
+		{history.Info, "[1] [1,2] [1,2]", false},
+		{history.Info, "[1] [1,2] [1]", true},
 	} {
 		run := &history.Run{
 			Test: history.Test{Nodes: 3, Guarantees: []history.Guarantee{history.WritesSurvive}}, Phases: []history.Phase{{Name: history.FinalPhase, Start: 2}},
@@ -37,8 +36,8 @@ func TestFinalReadsCompareTheReplicas(t *testing.T) {
 		for i, value := range strings.Fields(c.reads) {
 			add(i+1, "list", history.OK, value)
 		}
-		if got := CompareReads(run); got.Keys != c.keys || (got.Difference != "") != c.differ {
-			t.Errorf("%+v gives %+v", c, got)
+		if got := FinalDifference(run); (got != "") != c.differ {
+			t.Errorf("%+v gives %q", c, got)
 		}
 	}
 }

@@ -23,14 +23,14 @@ type Outcome struct {
 	// Replaced has the IDs of the faults that caused a failover, or an eviction without a leader.
 	// Outlasted has those that kept such a node away for [Patience].
 	Replaced, Outlasted []int
-	Reads               Comparison
+	FinalDifference     string // see [FinalDifference]
 }
 
 // Examine is like [Of], but returns more.
 func Examine(run *history.Run) Outcome {
 	o := follow(run)
 	o.Stateless, o.HasFiles = run.Storage.Stateless, run.Storage.HasFiles
-	o.Reads = CompareReads(run)
+	o.FinalDifference = FinalDifference(run)
 	return o
 }
 

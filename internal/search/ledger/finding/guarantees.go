@@ -97,7 +97,7 @@ func violations(run *history.Run, report checker.Report, seen []sighting) (all [
 	if earliest[guarantee.Durability] == 0 && missing && missed.LosesWrites(run) {
 		earliest[guarantee.Durability] = history.Never
 	}
-	if earliest[guarantee.Replicas] == 0 && seen[0].is(verdict.Data) && replication.CompareReads(run).Difference != "" {
+	if earliest[guarantee.Replicas] == 0 && seen[0].is(verdict.Data) && replication.FinalDifference(run) != "" {
 		earliest[guarantee.Replicas] = history.Never
 	}
 	for _, n := range slices.SortedFunc(maps.Keys(earliest), guarantee.Compare) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"rift/checker"
 	"rift/checker/txn"
 	"rift/checker/verdict"
 	"rift/harness/history"
@@ -99,6 +100,20 @@ func TestAnExcusedFailureKeepsACellFromHolding(t *testing.T) {
 	cells := cellsOf(passed, stuck)
 	if c := Find(cells, Service, faultclass.Damage); c.Result != Untested || c.Open() || !Find(cells, Service, faultclass.Crashes).Open() {
 		t.Errorf("got %+v", c)
+	}
+}
+
+func TestOnlyHashesShowThatReplicasAgree(t *testing.T) {
+	for hash, runs := range map[string]int{"": 0, "ab12": 1} {
+		s := newSample("set", "kill")
+		views := lists.Map(everyNode, func(node string) history.View {
+			return history.View{Node: node, Time: time.Minute, State: "follower", Revision: 7, StateHash: hash}
+		})
+		r := checker.Convergence{Views: views, Phases: []history.Phase{{Name: history.FinalPhase}}}.Check(t.Context(), nil)
+		s.results = append(s.results, r)
+		if c := Find(cellsOf(s), Replicas, faultclass.Crashes); r.Verdict != verdict.Valid || c.Runs != runs {
+			t.Errorf("with the hash %q: %s\ngot %+v, want %d runs", hash, r.Summary, c, runs)
+		}
 	}
 }
 

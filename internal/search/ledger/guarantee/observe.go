@@ -23,11 +23,11 @@ import (
 func Observe(run *history.Run, report verdict.Report, cluster replication.Outcome, writes ...string) Evidence {
 	faults := injection.Effective(run.Evidence)
 	proven := lists.Filter(faults, func(f history.Evidence) bool { return f.Proven })
-	e := Evidence{Doubts: doubts(run, report, cluster.Reads), Ineffective: ineffective(run, proven)}
+	e := Evidence{Doubts: doubts(run, report, cluster.FinalDifference), Ineffective: ineffective(run, proven)}
 	if report.Verdict == verdict.Unknown || slices.ContainsFunc(report.Results, func(r verdict.Result) bool { return isMeta(r) && r.Verdict != verdict.Valid }) {
 		return e
 	}
-	shared, outages := tallyOf(run.Test, report, cluster.Reads), outagesOf(run, faults)
+	shared, outages := tallyOf(run.Test, report, cluster.FinalDifference), outagesOf(run, faults)
 	first := time.Duration(history.Never)
 	if len(faults) > 0 {
 		first = faults[0].Time
@@ -171,8 +171,14 @@ func isMeta(r verdict.Result) bool {
 	return r.Checker == "evidence" || r.Checker == "stats" || r.Checker == "final-reads"
 }
 
+// comparedHashes reports whether a checker has compared the nodes' own copies of the data. Equal
+// reads prove nothing about those, since a node may forward its reads to another.
+func comparedHashes(r verdict.Result) bool {
+	return r.Counts["revisions_compared"]+r.Counts[checker.CountChecked+"same-state-at-same-index"] > 0
+}
+
 // tallyOf returns the guarantees and the models that held in a run.
-func tallyOf(test history.Test, report verdict.Report, reads replication.Comparison) (t Tally) {
+func tallyOf(test history.Test, report verdict.Report, finalDifference string) (t Tally) {
 	verdicts := make(map[Name][]verdict.Verdict) // those of the workload have no name
 	current := true                              // the workload has checked the order in real time
 	isolates := slices.Contains(test.Guarantees, history.Isolation)
@@ -180,7 +186,7 @@ func tallyOf(test history.Test, report verdict.Report, reads replication.Compari
 		if isMeta(r) || r.Checker == "availability" && r.Verdict == verdict.Valid { // it only measures
 			continue
 		}
-		if r.Checker == "invariants" && r.Verdict == verdict.Valid && r.Counts[checker.CountChecked+"same-state-at-same-index"] == 0 { // it has seen only elections
+		if r.Category == verdict.Replicas && r.Verdict == verdict.Valid && !comparedHashes(r) {
 			continue
 		}
 		n := Name(r.Checks())
@@ -199,10 +205,8 @@ func tallyOf(test history.Test, report verdict.Report, reads replication.Compari
 			verdicts[n] = append(verdicts[n], verdicts[""]...)
 		}
 	}
-	if reads.Difference != "" {
+	if finalDifference != "" {
 		delete(verdicts, Replicas)
-	} else if reads.Keys > 0 {
-		verdicts[Replicas] = append(verdicts[Replicas], verdict.Valid)
 	}
 	for n, all := range verdicts {
 		if n != "" && verdict.Merge(all...) == verdict.Valid {
@@ -215,7 +219,7 @@ func tallyOf(test history.Test, report verdict.Report, reads replication.Compari
 
 // doubts returns those of a run. Each belongs to the class that can harm files most among the
 // faults before it, since that is the usual excuse.
-func doubts(run *history.Run, report verdict.Report, reads replication.Comparison) (all []Doubt) {
+func doubts(run *history.Run, report verdict.Report, finalDifference string) (all []Doubt) {
 	const limit = 400
 	add := func(n Name, at time.Duration, reason, remedy string) {
 		faults := injection.Classes(injection.Until(run.Evidence, cmp.Or(at, history.Never)))
@@ -237,8 +241,8 @@ func doubts(run *history.Run, report verdict.Report, reads replication.Compariso
 	if s, ok := stuckNode(run); ok && report.Verdict == verdict.Valid {
 		add(Service, s.since, fmt.Sprintf("%s failed every request from %.1f s on, unlike a healthy follower: %s.", s.last.Node, s.since.Seconds(), s.last.Error), "Read that node's log.")
 	}
-	if reads.Difference != "" && report.Verdict != verdict.Invalid {
-		add(Replicas, history.Never, reads.Difference, "Return a revision and a hash from the client's `view`, to tell a lagging replica from a wrong one.")
+	if finalDifference != "" && report.Verdict != verdict.Invalid {
+		add(Replicas, history.Never, finalDifference, "Return a revision and a hash from the client's `view`, to tell a lagging replica from a wrong one.")
 	}
 	return all
 }

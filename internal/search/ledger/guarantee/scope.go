@@ -159,7 +159,7 @@ func (s Scope) rulesOutGuarantee(n Name) obstacle {
 	case n == Replicas && s.Nodes == 1:
 		return obstacle{"There is only one node.", "Test a cluster."}
 	case n == Replicas:
-		return obstacle{"No two nodes reported their state, or served the same final read.", "Return a revision or a hash from the client's `view`."}
+		return obstacle{"No two nodes reported a hash of their data at the same revision.", "Return a revision and a hash from the client's `view`."}
 	case s.isCommand(), !n.needsWorkload(), len(s.Testing(n)) > 0:
 		return obstacle{}
 	case s.NamedWorkloads:
