@@ -4,6 +4,9 @@ package vdso
 
 import (
 	"errors"
+	"fmt"
+	"os"
+	"os/exec"
 	"syscall"
 	"testing"
 	"time"
@@ -127,6 +130,33 @@ func TestKillDuringAttach(t *testing.T) {
 		if !ended(c.cmd.ProcessState, syscall.SIGKILL) {
 			t.Errorf("the child ended with %v", c.cmd.ProcessState)
 		}
+	}
+}
+
+// The last thread of a container's first process ends only once the others have been reaped. A call
+// may be waiting for just that thread.
+func TestKillOfAContainerWhileItIsStopped(t *testing.T) {
+	need.Root(t, "patching another process")
+	need.KernelAllows(t, "unshare", "--pid", "--fork", "true")
+	cmd := exec.Command("/proc/self/exe")
+	cmd.Env, cmd.SysProcAttr = append(os.Environ(), childMode+"=idle"), &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID}
+	c := startProcess(t, cmd)
+	err := whileStopped(c.pid(), func(s *stopped) error {
+		if err := cmd.Process.Kill(); err != nil {
+			return err
+		}
+		deadline := time.Now().Add(time.Minute)
+		for tid := range s.threads {
+			for try := 0; !hasEnded(s.pid, tid); try++ {
+				if pause(try); time.Now().After(deadline) {
+					return fmt.Errorf("thread %d is still in state %s", tid, threadState(s.pid, tid))
+				}
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }
 

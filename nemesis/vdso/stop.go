@@ -45,7 +45,9 @@ func whileSeized(pid int, do func(s *stopped, failure error) error) error {
 	done := make(chan error)
 	go onOwnThread(func() (clean bool) {
 		s := &stopped{pid: pid, threads: make(map[int]*thread)}
+		finish := s.collect()
 		err := do(s, s.stop())
+		finish()
 		clean = s.release()
 		done <- err
 		return clean
@@ -65,8 +67,6 @@ func (s *stopped) withMemory(do func(s *stopped) error) (err error) {
 // it checks that all seized threads are still stopped. So none can have started an exec that the
 // list of threads did not show.
 func (s *stopped) stop() error {
-	finish := s.collect()
-	defer finish()
 	deadline := time.Now().Add(stopTime)
 	for {
 		fresh, err := s.seize(deadline)
@@ -176,7 +176,8 @@ func (s *stopped) settle(deadline time.Time) error {
 
 // collect reaps ended threads every few milliseconds, until finish is called. The seizing thread
 // cannot do this: seizing waits for a running exec, and the exec waits until the ended threads are
-// reaped (ptrace(2), BUGS).
+// reaped (ptrace(2), BUGS). So does the last thread of a container's first process, if that is
+// killed during a call.
 func (s *stopped) collect() (finish func()) {
 	done, finished := make(chan struct{}), make(chan struct{})
 	go func() {
