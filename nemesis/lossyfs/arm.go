@@ -4,6 +4,7 @@ package lossyfs
 
 import (
 	"fmt"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -32,6 +33,21 @@ func (f *FS) Counts() Counts {
 	f.faults.mu.Lock()
 	defer f.faults.mu.Unlock()
 	return f.faults.counts
+}
+
+// dropCached makes the kernel drop a part of a file from its cache, during a write that fails.
+// Linux 7.3 would otherwise keep that write's data, and return it to later reads.
+func (v *volume) dropCached(node uint64, offset, length int64) {
+	const patience = 10 * time.Millisecond
+	dropped := make(chan struct{})
+	v.running.Go(func() {
+		defer close(dropped)
+		v.server.InodeNotify(node, offset, length) // fails only if the kernel does not know the file
+	})
+	select {
+	case <-dropped:
+	case <-time.After(patience): // the write has locked a page, which is dropped when it has returned
+	}
 }
 
 // dropCaches makes the kernel drop its cache of all files.

@@ -82,6 +82,29 @@ func TestErrors(t *testing.T) {
 	}
 }
 
+// The kernel copies the data into its cache before it asks the file system to write it.
+func TestAFailedWriteDoesNotStayInTheCache(t *testing.T) {
+	for name, faults := range map[string]Faults{"full": {NoSpace: Chance{Share: 1}}, "broken": {WriteError: Chance{Share: 1}}} {
+		for _, size := range []int{3, 512, 4096, 20_000} {
+			f, old := mount(t, Options{}), bytes.Repeat([]byte("o"), 1<<16)
+			wal := file(t, f, "wal", old)
+			armOnly(t, f, faults)
+			got := make([]byte, len(old))
+			_, err := wal.ReadAt(got, 0)
+			if _, failed := wal.WriteAt(bytes.Repeat([]byte("n"), size), 4096); err != nil || failed == nil {
+				t.Fatalf("%s disk: the read returns %v, and the write %v", name, err, failed)
+			}
+			for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) { // a busy machine drops the cache late
+				if _, err := wal.ReadAt(got, 0); err == nil && bytes.Equal(got, old) {
+					break
+				} else if time.Now().After(deadline) {
+					t.Fatalf("%s disk: a read has %d bytes of a failed write of %d: %v", name, bytes.Count(got, []byte("n")), size, err)
+				}
+			}
+		}
+	}
+}
+
 func TestAWriteBeyondReservedSpaceIsShort(t *testing.T) {
 	f := mount(t, Options{})
 	fd := int(file(t, f, "file", nil).Fd())

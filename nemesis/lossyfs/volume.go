@@ -29,7 +29,7 @@ type volume struct {
 	device             uint64         // of the backing directory
 	server             *fuse.Server   // nil if the calls are intercepted
 	direct             *watched       // takes the intercepted calls; nil if the volume is mounted
-	running            sync.WaitGroup // the server and the write-back
+	running            sync.WaitGroup // the server, its notifications and the write-back
 	// closed when the mount ends, so that waiting requests end, too
 	gone chan struct{}
 	end  sync.Once

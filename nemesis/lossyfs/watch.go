@@ -191,6 +191,9 @@ func (w *watched) Write(cancel <-chan struct{}, in *fuse.WriteIn, data []byte) (
 		count, status = w.volume.Write(cancel, in, data)
 		return status
 	})
+	if rest := int64(c.size) - int64(count); rest > 0 && w.server != nil && in.WriteFlags&fuse.WRITE_CACHE == 0 && in.Flags&unix.O_DIRECT == 0 {
+		w.dropCached(in.NodeId, c.offset+int64(count), rest)
+	}
 	return count, status
 }
 
