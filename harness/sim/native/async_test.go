@@ -43,6 +43,17 @@ print(c.events(16)), print(r.results(16))`)
 	}
 }
 
+// Releases of Linux disagree here, so the results are those of 6.18. On 7.3, either failure cancels
+// the linked request.
+func TestAChainContinuesAfterAFailedSyncOrUnlink(t *testing.T) {
+	t.Parallel()
+	j := queuesJob(t, `
+r, (_, pipe), missing = Ring(), os.pipe(), Memory(b"missing")
+print(r.add(1, Op.FSYNC, pipe, flags=LINK).add(2, Op.NOP).sorted(2))
+print(r.add(1, Op.UNLINKAT, -100, missing.at, flags=LINK).add(2, Op.NOP).sorted(2))`)
+	expect(t, j, "[(1, 'EINVAL'), (2, 0)]\n[(1, 'ENOENT'), (2, 0)]\n")
+}
+
 func init() { scenarios["async"] = asyncScenario }
 
 // armDisk makes the calls on some files fail, and sets a trap for the writes to another.

@@ -237,8 +237,8 @@ func (q *ringRequest) expiryAt(d time.Duration, flags uint32) expiry {
 	return expiry{unix.CLOCK_MONOTONIC, d}
 }
 
-// failsWith reports whether a result ends the request's chain. As on Linux, a short transfer does,
-// and the failure of a sync or of a change to a directory does not.
+// failsWith reports whether a result ends the request's chain. As on Linux 6.18, a short transfer
+// does, and the failure of a sync or of a change to a directory does not.
 func (q *ringRequest) failsWith(result int64) bool {
 	switch q.Op {
 	case uring.Fsync, uring.SyncFileRange, uring.Fallocate, uring.Madvise, uring.Shutdown,

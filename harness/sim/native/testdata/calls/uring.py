@@ -121,8 +121,8 @@ def links():
     yield r.add(1, Op.READ, fd, at, 9, flags=LINK).add(2, Op.NOP, flags=LINK).add(3, Op.NOP).add(4, Op.NOP).sorted(4)
     yield r.add(1, Op.READ, 99, at, 9, flags=HARDLINK).add(2, Op.NOP).sorted(2)
     yield r.add(1, Op.NOP, flags=LINK).add(2, 200, flags=LINK).add(3, Op.NOP).sorted(3)
-    yield r.add(1, Op.FSYNC, into, flags=LINK).add(2, Op.NOP).sorted(2), r.add(1, Op.FSYNC, 99, flags=LINK).add(2, Op.NOP).sorted(2)
-    yield r.add(1, Op.UNLINKAT, CWD, text(b"missing"), flags=LINK).add(2, Op.NOP).sorted(2)
+    yield r.add(1, Op.FSYNC, 99, flags=LINK).add(2, Op.NOP).sorted(2)
+    yield r.run(Op.FSYNC, into), r.run(Op.UNLINKAT, CWD, text(b"missing"))  # async_test.go has their effect on a chain
     yield r.add(1, Op.WRITE, fd, at, 9, flags=LINK | SKIP_SUCCESS).add(2, Op.NOP, flags=LINK).results(1)
     yield r.add(1, Op.READ, 99, at, 9, flags=LINK | SKIP_SUCCESS).add(2, Op.NOP).results(1), r.add(3, Op.NOP).results(1)
     r = Ring()
