@@ -138,7 +138,7 @@
 
 # Set aside
 #
-# docs/internals/score.md has the rule that picked these.
+# README.md has the rule that picked these.
 
 - name: postgres-standby-read
   system: PostgreSQL 15 (Debian's)
