@@ -1,6 +1,7 @@
 package riftcmd
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,14 +16,17 @@ import (
 
 // The action's scripts run here with programs that only print how they were called.
 func TestTheActionLeavesTheJobsUserAndToolchainAlone(t *testing.T) {
-	source, err := filepath.Abs("../../.github/actions/soak")
+	const path = ".github/actions/soak"
 	var action struct {
 		Runs struct{ Steps []struct{ Uses, Run string } }
 	}
-	if err == nil {
-		err = yaml.Unmarshal([]byte(e2e.Read(t, filepath.Join(source, "action.yml"))), &action)
+	if err := yaml.Unmarshal([]byte(e2e.Read(t, filepath.Join(repository, path, "action.yml"))), &action); err != nil {
+		t.Fatal(err)
 	}
-	if err != nil {
+	// The action reads every file of its checkout, and a soak may be changing those of this one.
+	checkout := t.TempDir()
+	source := filepath.Join(checkout, path)
+	if err := errors.Join(os.MkdirAll(source, 0o700), os.WriteFile(filepath.Join(checkout, "go.mod"), []byte("go 1.26.0\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()

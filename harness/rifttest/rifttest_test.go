@@ -1,8 +1,11 @@
 package rifttest_test
 
 import (
+	"errors"
 	"fmt"
+	"log"
 	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -25,8 +28,20 @@ func (r *recorder) Fatalf(format string, args ...any) { r.Errorf(format, args...
 
 var t = new(recorder) // of the examples
 
+// TestMain keeps the results out of the repository, which other tests read meanwhile.
 func TestMain(m *testing.M) {
-	defer os.RemoveAll("store")
+	testdata, err := filepath.Abs("testdata")
+	if err != nil {
+		log.Fatal(err)
+	}
+	dir, err := os.MkdirTemp("", "rifttest")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	if err := errors.Join(os.Chdir(dir), os.Symlink(testdata, filepath.Join(dir, "testdata"))); err != nil {
+		panic(err)
+	}
 	m.Run()
 }
 
