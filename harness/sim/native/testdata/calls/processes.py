@@ -54,6 +54,13 @@ def zombies_and_orphans():
     yield os.waitstatus_to_exitcode(os.wait()[1])
 
 
+def running(**options):
+    """Returns a child that has finished its exec. Popen alone may return a moment before that."""
+    child = subprocess.Popen(["cat"], bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.PIPE, **options)
+    child.stdin.write(b"x"), child.stdout.read(1)
+    return child
+
+
 @group
 def groups_and_sessions():
     def in_child(report):
@@ -66,8 +73,8 @@ def groups_and_sessions():
     yield in_child(lambda: (os.getppid() == me, os.getpgrp() == os.getpgid(me), os.getsid(0) == os.getsid(me)))
     yield in_child(lambda: (os.setsid(), os.getsid(0) == os.getpgrp() == os.getpid(), attempt(os.setsid), attempt(os.setpgid, 0, 0)))
     yield in_child(lambda: (attempt(os.setpgid, me, 0), attempt(os.setpgid, 0, 4000000), os.setpgid(0, 0), attempt(os.setsid)))
-    first = subprocess.Popen(["sleep", "1000"], process_group=0)
-    second = subprocess.Popen(["sleep", "1000"], process_group=first.pid)
+    first = running(process_group=0)
+    second = running(process_group=first.pid)
     yield os.getpgid(second.pid) == first.pid, attempt(os.setpgid, second.pid, 0), attempt(os.getpgid, 4000000), attempt(os.waitpid, 0, os.WNOHANG)
     yield os.waitpid(-first.pid, os.WNOHANG), attempt(os.killpg, first.pid, 99), os.killpg(first.pid, signal.SIGTERM)
     yield os.waitpid(-first.pid, 0)[1], os.waitid(os.P_PGID, first.pid, os.WEXITED)[2:], attempt(os.killpg, first.pid, 0)
@@ -161,7 +168,7 @@ def threads_in_proc():
 
 @group
 def listed_in_proc():
-    child = subprocess.Popen(["sleep", "1000"], start_new_session=True)
+    child = running(start_new_session=True)
     stat = open(f"/proc/{child.pid}/stat").read().split()
     yield str(child.pid) in os.listdir("/proc"), stat[1], int(stat[3]) == os.getpid(), int(stat[4]) == int(stat[5]) == child.pid, len(stat)
     status = dict(line.split(":", 1) for line in open("/proc/self/status"))
