@@ -57,13 +57,13 @@ func (s Series) staging(it Item, n uint64, seed int64) runspec.Options {
 		s.Options = s.Options.WithDefaults(it.set)
 	}
 	if n < uint64(max(it.Opening, shortRuns)) {
-		limits := lowLimits
+		limits := lowestLimits // the run has too few operations to reach higher ones often
 		if st.scenarios && (n%2 == 0) == (st.opening == twice || it.Feature != "") {
 			limits = usualLimits
 		}
 		st.lengths, st.thresholds = st.lengths[:1], weights[thresholds]{{1, limits}}
 	}
-	if s.Cluster == history.Simulated && (st.opening == twice || st.opening == perDisk) {
+	if s.Cluster == history.Simulated && st.opening == twice {
 		st.lengths = halved(st.lengths)
 	}
 	// The disk that differs most from the default comes first, since other runs prefer the default.
