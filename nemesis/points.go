@@ -22,6 +22,10 @@ func SetStage(ctx context.Context, c Cluster, node, stage string) error {
 	return disks.SetStage(ctx, c, node, stage)
 }
 
+// Unwritten reports whether a node has a lossy disk, and has not written to it since the set-up. A
+// power failure of such a node proves nothing.
+func Unwritten(c Cluster, node string) bool { return disks.Unwritten(c, node) }
+
 // Points returns the crash points that the nodes have passed, and those that faults have tried.
 func (r *Runner) Points(nodes []string) history.CrashPoints {
 	r.points.mu.Lock()

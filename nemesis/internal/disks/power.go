@@ -302,6 +302,16 @@ var (
 	})
 )
 
+// Unwritten reports whether a node has a lossy disk, and has not written to it since the set-up.
+func Unwritten(c fault.Cluster, node string) bool {
+	disk, err := diskOf(c, node)
+	if err != nil {
+		return false
+	}
+	writes, err := countWrites.Get(disk)
+	return err == nil && writes == 0
+}
+
 // describe summarizes the outages in the evidence.
 func (f *power) describe(e *history.Evidence, outages []outage) {
 	var ended, over time.Duration

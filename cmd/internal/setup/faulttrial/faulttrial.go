@@ -16,6 +16,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/system"
+	"rift/internal/base/sched"
 	"rift/internal/search/trial/runner"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
@@ -184,6 +185,9 @@ func (t trials) tryOn(ctx context.Context, s harness.System, kinds []nemesis.Kin
 	}
 	id := 0
 	return harness.Scratch(ctx, spec, func(c *harness.Cluster) error {
+		if _, writes := s.(system.Echo); writes { // the others have no clients here
+			awaitWrites(ctx, c)
+		}
 		for _, k := range kinds {
 			for i := range t.n {
 				id++
@@ -198,6 +202,18 @@ func (t trials) tryOn(ctx context.Context, s harness.System, kinds []nemesis.Kin
 		}
 		return nil
 	})
+}
+
+// awaitWrites waits until every node with a lossy disk has written to it. If one never does, the
+// trial of a power failure says so.
+func awaitWrites(ctx context.Context, c *harness.Cluster) {
+	const again = 5 * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, length/2)
+	defer cancel()
+	for _, node := range c.Nodes() {
+		for nemesis.Unwritten(c, node) && sched.Sleep(ctx, again) {
+		}
+	}
 }
 
 // otherProgram writes a copy of the node program with one extra byte, to serve as another version.
