@@ -41,7 +41,7 @@ func (s *Series) Prepare() error {
 // complete is like Prepare, but tries no run.
 func (s *Series) complete() error {
 	o := &s.Options
-	if err := o.FillForSystem(); err != nil {
+	if err := cmp.Or(o.CacheSystem(), o.FillForSystem()); err != nil {
 		return err
 	}
 	if s.Cluster == history.Simulated {

@@ -43,6 +43,9 @@ func (o Outcome) PrintBriefly(out io.Writer) error {
 }
 
 func (o Outcome) print(out io.Writer, f reports.Format) error {
+	if out == io.Discard { // as in a worker; the text takes as long as the report
+		return nil
+	}
 	if err := f.Write(out, o.Run, o.Report); err != nil || o.Dir == "" {
 		return err
 	}

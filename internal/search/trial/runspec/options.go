@@ -69,6 +69,28 @@ type Options struct {
 	DefaultOpTimeout bool
 	// clientsUnset means that Concurrency was not set explicitly, so a single node may get more.
 	clientsUnset bool
+	cached       cachedSystem
+}
+
+// A cachedSystem is the result of [FindSystem] for a name and a program.
+type cachedSystem struct {
+	name, program string
+	system        harness.System
+}
+
+// CacheSystem reads the system once for the options and all their copies. A soak validates hundreds
+// of options for each run that it picks. Their specs then share one system, and so must not be run.
+func (o *Options) CacheSystem() (err error) {
+	o.cached = cachedSystem{name: o.System, program: o.Program}
+	o.cached.system, err = FindSystem(o.System, o.Program)
+	return err
+}
+
+func (o Options) findSystem() (harness.System, error) {
+	if c := o.cached; c.system != nil && c.name == o.System && c.program == o.Program {
+		return c.system, nil
+	}
+	return FindSystem(o.System, o.Program)
 }
 
 // Fixed says which options must keep their values. The others may give way to the defaults of a
@@ -80,7 +102,7 @@ type Fixed struct {
 // FillForSystem applies the system's defaults to the options that are not fixed. If the system does
 // not support the default workload, it selects the first one that it does.
 func (o *Options) FillForSystem() error {
-	s, err := FindSystem(o.System, o.Program)
+	s, err := o.findSystem()
 	if err != nil {
 		return err
 	}
@@ -133,7 +155,7 @@ func (o Options) FittingTime() time.Duration {
 // FillForBug selects the workload, options and faults that expose a single planted bug, unless the
 // user chose others.
 func (o *Options) FillForBug() {
-	sys, err := FindSystem(o.System, o.Program)
+	sys, err := o.findSystem()
 	if err != nil || len(o.Bugs) != 1 {
 		return // New reports what is wrong
 	}

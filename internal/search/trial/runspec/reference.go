@@ -66,7 +66,7 @@ func variationsOf(s harness.System) systemfile.File {
 // WithoutUnfit returns the options without those picked for the reference node that have no effect,
 // or do not fit the workload, the faults or the kind of cluster. Those in given stay.
 func (o Options) WithoutUnfit(given map[string]string, cluster string) Options {
-	s, err := FindSystem(o.System, o.Program)
+	s, err := o.findSystem()
 	if err != nil || !isReference(s) || cluster == history.Simulated && o.Engine != history.Native {
 		return o
 	}

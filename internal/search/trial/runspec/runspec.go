@@ -56,7 +56,7 @@ func New(o Options) (Spec, error) {
 	if o.Workload == execWorkload.Name {
 		return s, usage.Errorf("workload %s needs a command after --", o.Workload)
 	}
-	if s.System, err = FindSystem(o.System, o.Program); err != nil {
+	if s.System, err = o.findSystem(); err != nil {
 		return s, err
 	}
 	if err := o.checkNames(s.Workload, s.System); err != nil {

@@ -28,7 +28,7 @@ const (
 // FillForSimulation applies the settings that simulated runs need: nodes trace their state
 // transitions, and a swarm without --nemesis gets all faults that can be simulated.
 func (o *Options) FillForSimulation() error {
-	s, err := FindSystem(o.System, o.Program)
+	s, err := o.findSystem()
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ var Engines = []string{"auto", history.Wasm, history.Native}
 
 // ChooseEngine replaces a value of --engine by that of history.Test.Engine.
 func (o *Options) ChooseEngine() error {
-	s, err := FindSystem(o.System, o.Program)
+	s, err := o.findSystem()
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func simulatedKinds(s harness.System, nodes int) []string {
 // Simulable returns the options for the same test in the simulation, and the kinds of fault that
 // had to be dropped. It returns an error if nothing of the test would be left.
 func (o Options) Simulable() (simulated Options, missing []string, err error) {
-	s, err := FindSystem(o.System, o.Program)
+	s, err := o.findSystem()
 	if err != nil {
 		return o, nil, err
 	}

@@ -100,3 +100,20 @@ func TestASystemThatFitsNoWorkloadIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheSameSystemComesFromTheCache(t *testing.T) {
+	const file = "program: /bin/true\nredis: {}\nnodes: "
+	dir := t.TempDir()
+	o := Options{System: write(t, dir, "kv.yaml", file+"2"), Workload: "register"}
+	if err := o.CacheSystem(); err != nil {
+		t.Fatal(err)
+	}
+	write(t, dir, "kv.yaml", file+"3")
+	otherFile, otherProgram := o, o
+	otherFile.System, otherProgram.Program = write(t, dir, "other.yaml", file+"4"), "/bin/false"
+	for nodes, o := range map[int]Options{2: o, 3: otherProgram, 4: otherFile} {
+		if err := o.FillForSystem(); err != nil || o.Nodes != nodes {
+			t.Errorf("got %d nodes, want %d: %v", o.Nodes, nodes, err)
+		}
+	}
+}

@@ -130,7 +130,7 @@ func (o Options) OnOneNode() Options {
 // It keeps those that are fixed. The picks are ordinary options, so [Args] states them all.
 // [New] reports any error in the result.
 func (o Options) Vary() Options {
-	s, err := FindSystem(o.System, o.Program)
+	s, err := o.findSystem()
 	if err != nil {
 		return o
 	}
