@@ -90,6 +90,16 @@ func (s *Soak) sumGuarantees() {
 	s.Guarantees = t.Cells()
 }
 
+// SeenWith returns the class of faults with which a finding's own runs have shown it. Its Faults
+// may be milder, if another finding has the same symptom.
+func (g Group) SeenWith() faultclass.Class {
+	needs := g.worst.Needs
+	if needs == g.worst.Faults || slices.ContainsFunc(g.cases, func(c guarantee.Case) bool { return c.Faults == needs }) {
+		return g.Faults
+	}
+	return g.worst.Faults.Class()
+}
+
 // numberEntries gives the findings that have only occurred together one entry in the summaries,
 // unless shrinking has separated them. It returns the number of entries.
 func (s *Soak) numberEntries() (entries int) {

@@ -143,3 +143,16 @@ func TestFindingsAreOrderedByHarmAndJoinedIfInseparable(t *testing.T) {
 		}
 	}
 }
+
+func TestAFindingIsSeenOnlyWithTheFaultsOfItsOwnRuns(t *testing.T) {
+	s, crashes := newBuggySoak(0), faultclass.SetOf("crashes")
+	for i, faults := range []faultclass.Set{0, crashes} {
+		f := failure([]string{"set (lost)", "convergence (diverged)"}[i], []guarantee.Name{guarantee.Durability, guarantee.Results}[i], faults)
+		s.Runs = append(s.Runs, Run{Number: i + 1, Outcome: OutcomeInvalid, Failures: []finding.Failure{f}, Thinned: true})
+	}
+	s.Sum()
+	g := lists.First(s.Failures, func(g Group) bool { return slices.Equal(g.Runs, []int{2}) })
+	if g.Faults != faultclass.None || g.SeenWith() != crashes.Class() {
+		t.Errorf("the second finding belongs to %q, and was seen with %q", g.Faults, g.SeenWith())
+	}
+}

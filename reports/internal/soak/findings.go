@@ -25,7 +25,7 @@ func (s summary) seen(g ledger.Group) string {
 	case s.Command != nil:
 		return s.extentOfCommand(g)
 	case g.Faults != "" && !g.Example.Minimal: // or its title names them
-		text += " with " + g.Faults.Noun()
+		text += " with " + g.SeenWith().Noun()
 	}
 	text += ", as " + strings.Join(g.Symptoms[:min(len(g.Symptoms), most)], ledger.CauseSeparator)
 	if len(g.Symptoms) > most {
