@@ -129,7 +129,7 @@ func (s *Subject) listItems() {
 		return
 	}
 	if items := p.Items(); len(items) > 0 {
-		s.items, s.hasStorms, s.hasChains = items, p.HasStorms(), p.HasChains()
+		s.items, s.hasStorms, s.hasRaces, s.hasChains = items, p.HasStorms(), p.HasRaces(), p.HasChains()
 	}
 }
 

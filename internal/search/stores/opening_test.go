@@ -113,6 +113,44 @@ func TestStormsShareTheOpeningOnceAFailoverIsMeasured(t *testing.T) {
 	}
 }
 
+func TestOnlyASimulatedSingleNodeHasAShareForRaces(t *testing.T) {
+	single := simulatedFile(t, "program: /bin/true\nredis: {}\nnodes: 1\nmax-nodes: 1\n")
+	racesOf := func(series Series) soak.Source {
+		return lists.First(begun(t, series, t.TempDir()).Sources(), func(from soak.Source) bool { return from.Name == pick.Races.Name })
+	}
+	races := racesOf(single)
+	if races.Share == 0 {
+		t.Fatal("the opening has no races")
+	}
+	if run, err := races.Next(1); err != nil || len(run.Faults) > 0 || !slices.Equal(run.Test.Holds, []string{history.AllHolds}) {
+		t.Errorf("the first is %s: %v", run.Command(""), err)
+	}
+	if racesOf(simulatedFile(t, replicated)).Next != nil || racesOf(newSeries([]string{"register"})).Next != nil {
+		t.Error("a cluster has them too")
+	}
+}
+
+func TestTheOpeningSkewsTheClockOfADeposedLeader(t *testing.T) {
+	for seed := range int64(4) {
+		s := simulatedFile(t, replicated)
+		s.Options.Seed = seed
+		run := lists.First(firstRuns(t, s), func(r Run) bool { return r.Source == "clocks" })
+		spec, err := runspec.FromTest(run.Test, "")
+		cuts := lists.Count(spec.Faults(), func(f history.PlannedFault) bool { return f.Kind == "partition" })
+		if err != nil || run.Test.Workload != "register" || cuts < 2 {
+			t.Errorf("%s has %d partitions: %v", run.Command(""), cuts, err)
+		}
+	}
+}
+
+func TestTheOpeningHitsCheapWorkBeforeItProvokesACatchUp(t *testing.T) {
+	order := lists.Map(firstRuns(t, simulatedFile(t, watched)), func(r Run) string { return r.Source })
+	before := order[:max(0, slices.Index(order, "catch-up"))]
+	if !includes(before, []string{"kills during requests", "power failures during requests", "admin tidy"}) {
+		t.Errorf("the order is %q", order)
+	}
+}
+
 func TestTheFirstPassHasBothEndsOfEachRangeAndACatchUpWithMegabytes(t *testing.T) {
 	runs := eachItem(t, begun(t, simulatedFile(t, replicated), t.TempDir()))
 	for _, end := range []string{"10", "100000"} {

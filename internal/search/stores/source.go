@@ -33,11 +33,12 @@ func (s *Subject) searchSources() (all []soak.Source) {
 		{s.retries(), shares{}}, // always urgent
 		{s.sourceOf(series.upgrading(), series.Options.UpgradeFrom != "" && !series.OnlyStates), shares{6, 6, 5}},
 		{s.agenda(), shares{6, 6, 5}},
-		{s.sourceOf(s.sequenceOf(pick.Storms), s.hasStorms), shares{3, 4, 4}}, // they find most mistakes in consensus
-		{s.states(false), shares{1, 6, 10}},                                   // a single node has most of its bugs in recovery
+		{s.sourceOf(s.sequenceOf(pick.Storms), s.hasStorms), shares{3, 5, 5}}, // they find most mistakes in consensus
+		{s.sourceOf(s.sequenceOf(pick.Races), s.hasRaces), shares{1, 2, 2}},
+		{s.states(false), shares{1, 6, 10}}, // a single node has most of its bugs in recovery
 		{s.states(true), shares{1, 1, 3}},
 		{s.checklists(), shares{0, 1, 6}},
-		{s.sourceOf(s.sequenceOf(pick.Chains), s.hasChains), shares{0, 2, 4}},
+		{s.sourceOf(s.sequenceOf(pick.Chains), s.hasChains), shares{0, 4, 5}},
 		{s.sourceOf(series.deploying(), len(s.items) > 0 && series.hasDeployments()), shares{0, 2, 2}},
 	} {
 		if row.Share = row.shares[now]; row.Next != nil {
@@ -86,7 +87,7 @@ func (s *Subject) sourceOf(q sequence, has bool) soak.Source {
 
 // sequenceNamed returns the item or the other sequence that has a name.
 func (s *Subject) sequenceNamed(name string) (sequence, bool) {
-	all := lists.Map(append(slices.Clip(s.items), pick.Storms, pick.Chains), s.sequenceOf)
+	all := lists.Map(append(slices.Clip(s.items), pick.Storms, pick.Races, pick.Chains), s.sequenceOf)
 	return lists.Find(append(all, sequence{"", s.series.Run}, s.series.upgrading(), s.series.deploying()), func(q sequence) bool { return q.name == name })
 }
 

@@ -43,6 +43,7 @@ type Subject struct {
 	unfit          map[string]int // how often an item could not have a run
 	memory         memory
 	hasStorms      bool
+	hasRaces       bool
 	hasChains      bool
 	hasAbsence     bool            // the soak can have the run of [absenceSource]
 	doubtsFailover bool            // a run suggests that the store has none

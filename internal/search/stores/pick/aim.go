@@ -38,7 +38,7 @@ func (s Series) Aimed(a Aim, seed int64) (runspec.Options, error) {
 	const usualNodes, longestFactor, lagTime, absenceTime = 3, 4, 15 * time.Second, 105 * time.Second
 	factor := time.Duration(min(a.Attempts+1, longestFactor))
 	st := &style{
-		name: "aimed", faults: a.faults, scenarios: true, minNodes: min(usualNodes, s.MaxNodes()), maxNodes: usualNodes, loads: briefLoad,
+		name: "aimed", faults: a.faults, scenarios: true, peers: true, maxNodes: usualNodes, loads: briefLoad,
 		lengths: weights[time.Duration]{{1, factor * portionLength(len(a.Kinds))}}, thresholds: weights[thresholds]{{1, lowLimits}},
 	}
 	t := turn{workload: a.Workload}

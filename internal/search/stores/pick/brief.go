@@ -109,39 +109,35 @@ var (
 		brief(5*time.Second, style{name: "crashes", faults: scenarioGroups("crashes"), minNodes: 3, loads: frugal}),
 		brief(5*time.Second, style{name: "failovers", faults: among(scenarioGroups("failovers"), takeovers...), minNodes: 3, loads: volleys}),
 	}
-	mild = brief(4*time.Second, style{name: "mild faults", faults: among(scenarioGroups(nemesis.EachFault), "partition", "pause"), minNodes: 3, loads: frugal})
+	briefBursts    = brief(10*time.Second, style{name: "bursts", faults: choice.bursts, workloads: sensitive})
+	briefEachFault = brief(20*time.Second, style{name: "each fault", faults: choice.eachFault, workloads: lossDetectors, loads: frugal})
+	mild           = brief(4*time.Second, style{name: "mild faults", faults: among(scenarioGroups(nemesis.EachFault), "partition", "pause"), minNodes: 3, loads: frugal})
 )
 
 // briefRound holds the styles of a round, besides one run for each workload.
 var briefRound = weights[*style]{
 	// Many features at once.
-	{12, brief(10*time.Second, style{name: "bursts", faults: choice.bursts, workloads: sensitive})},
+	{12, briefBursts},
 	{6, brief(8*time.Second, style{name: "failovers", faults: scenarioGroups("failovers", "restarts"), workloads: sensitive})},
-	{3, brief(20*time.Second, style{name: "each fault", faults: choice.eachFault, workloads: lossDetectors, loads: frugal})},
+	{3, briefEachFault},
 
 	// A leader is deposed, and does not know it yet.
-	{5, brief(12*time.Second, style{name: "pauses", faults: among(scenarioGroups("failovers"), "pause"), workloads: only("register"), loads: pressing})},
-	{1, brief(12*time.Second, style{name: "partitions", faults: among(scenarioGroups("failovers"), "partition"), workloads: only("register"), loads: pressing})},
-	{3, brief(10*time.Second, style{name: "late messages", faults: among(scenarioGroups("elections"), "hold-traffic"), workloads: staleDetectors})},
-	{6, brief(10*time.Second, style{name: "elections", faults: scenarioGroups("elections"), workloads: staleDetectors})},
+	{6, brief(12*time.Second, style{name: "pauses", faults: among(scenarioGroups("failovers"), "pause"), workloads: only("register"), loads: pressing})},
+	{9, brief(10*time.Second, style{name: "elections", faults: scenarioGroups("elections"), workloads: staleDetectors})},
 
 	// Guarantees that depend on time.
 	{3, brief(10*time.Second, style{name: "clocks", faults: scenarioGroups("clocks"), workloads: staleDetectors})},
-	{2, brief(8*time.Second, style{name: "clocks", faults: among(scenarioGroups("clocks"), "clock"), workloads: only("leases")})},
-	{1, brief(6*time.Second, style{name: "clocks", faults: among(scenarioGroups("clocks"), "clock"), workloads: only("ttl"), loads: pressing})},
+	{3, brief(8*time.Second, style{name: "clocks", faults: among(scenarioGroups("clocks"), "clock"), workloads: only("leases", "ttl", "leases")})},
 	{2, brief(10*time.Second, style{name: "pauses", faults: among(choice.bursts, "pause"), workloads: only("leases", "ttl")})},
 	{1, brief(10*time.Second, style{name: "restarts", faults: scenarioGroups("restarts"), workloads: only("stale-bound")})},
 
 	// Nodes join, leave and catch up.
 	{2, brief(10*time.Second, style{name: "lag", faults: func(choice) []string { return []string{nemesis.Lag} }, workloads: stateful})},
-	{2, brief(10*time.Second, style{name: "members", faults: among(choice.bursts, "membership", "kill", "transfer"), workloads: lossDetectors, thresholds: someSnapshots})},
-	{2, brief(8*time.Second, style{name: "five nodes", faults: among(choice.bursts, "partition", "hold-traffic", "membership", "kill"), maxNodes: 5, workloads: staleDetectors})},
-	{1, brief(8*time.Second, style{name: "handovers", faults: among(scenarioGroups(nemesis.EachFault), "restart", "transfer"), workloads: lossDetectors, loads: pressing})},
+	{5, brief(8*time.Second, style{name: "five nodes", faults: among(choice.bursts, "partition", "hold-traffic", "membership", "kill", "transfer"), maxNodes: 5, workloads: staleDetectors})},
 
 	// Disks. No peer can repair what a single node has lost.
 	{3, brief(10*time.Second, style{name: "crashes", faults: scenarioGroups("crashes"), workloads: writeDetectors, thresholds: someSnapshots, torn: true})},
-	{3, brief(15*time.Second, style{name: "crashes", faults: scenarioGroups("crashes"), maxNodes: 1, workloads: writeDetectors, thresholds: someSnapshots, torn: true})},
-	{2, brief(10*time.Second, style{name: "slow disks", faults: among(choice.bursts, "disk-slow", "power", "partition"), workloads: lossDetectors})},
+	{5, brief(15*time.Second, style{name: "crashes", faults: scenarioGroups("crashes"), maxNodes: 1, workloads: writeDetectors, thresholds: someSnapshots, torn: true})},
 	{2, brief(8*time.Second, style{name: "disk errors", faults: scenarioGroups("disk-errors"), workloads: only("list-append", "changes")})},
 	{2, brief(15*time.Second, style{name: "disk errors", faults: scenarioGroups("disk-errors"), maxNodes: 1, workloads: lossDetectors, thresholds: noSnapshots})},
 	{3, brief(10*time.Second, style{name: "damage", faults: among(scenarioGroups(nemesis.EachFault), "bit-flip", "truncate"), workloads: only("set", "list-append", "changes")})},

@@ -115,12 +115,6 @@ func (c choice) bursts() []string {
 	return slices.Concat([]string{nemesis.Burst}, c.only(picked...), c.admin())
 }
 
-// oneKind gives each kind of fault a turn. Some check the store's response only while no other
-// fault is active.
-func (c choice) oneKind() []string {
-	return c.only(kindOf(c.candidates[c.turn%uint64(len(c.candidates))]))
-}
-
 // scenarioGroups returns the faults of some groups of [nemesis.Scenario].
 func scenarioGroups(groups ...string) func(choice) []string {
 	return func(c choice) []string {

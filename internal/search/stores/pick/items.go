@@ -71,12 +71,12 @@ func (s Series) Items() []Item {
 	} else {
 		first = append(first, large...)
 	}
-	probes, hits := l.provoked(s.storeOf(largest))
+	provoked, hits := l.provoked(s.storeOf(largest))
 	broad := interleave(l.workloads(), l.settings())
 	early := min(len(broad), len(hits))
 	return slices.Concat(
-		first, l.scenarios(objectCrashes), l.moreObjectErrors(), l.features(), rest, probes,
-		interleave(broad, hits[:early]), last, l.scenarios(races), []Item{random}, hits[early:],
+		first, l.scenarios(objectCrashes), l.moreObjectErrors(), l.features(), rest, provoked,
+		interleave(broad, hits[:early]), last, []Item{random}, hits[early:],
 	)
 }
 
@@ -113,8 +113,6 @@ func (l lister) scenarios(styles ...*style) (all []Item) {
 	for i, st := range styles {
 		it := Item{Name: st.name, Opening: 1, Weight: scenarioWeight, style: st, offset: uint64(i)}
 		switch st.opening {
-		case never:
-			it.Opening, it.Weight = 0, 1
 		case onlyOnce:
 			it.Weight = 0
 		case thrice:
@@ -188,53 +186,75 @@ func (l lister) workloads() (all []Item) {
 }
 
 // provoked returns the items that only provoke each work, which shows its file calls, and those
-// that hit it. The simulation opens with the work that no scenario has, and crashes in
-// each admin operation that has its own files. A cluster gets few crash states at first, so it also
-// opens with kills and power failures during requests.
-func (l lister) provoked(store provoke.Store) (probes, hits []Item) {
-	works := store.Works()
-	opens := func(w provoke.Work) bool {
-		if l.Stateless && w.Activity == provoke.CatchUp { // such nodes have little to catch up on
-			return false
-		}
-		return l.Cluster == history.Simulated && slices.Contains([]provoke.Activity{provoke.Serving, provoke.CatchUp, provoke.Admin, provoke.Stall, provoke.Cancel}, w.Activity)
-	}
-	for _, w := range works {
+// that hit it. It returns those of the opening apart, with each work's hits right after it.
+func (l lister) provoked(store provoke.Store) (opening, later []Item) {
+	var probes, hits []Item
+	for j, w := range store.Works() {
 		forms := store.Forms(w)
 		for i, form := range forms {
-			it := Item{Name: w.Name, Weight: 1, Work: form, style: concentrated}
+			it := Item{Name: w.Name, Opening: l.openingProbes(w), Weight: 1, Work: form, style: concentrated}
 			if len(forms) > 1 {
 				it.Name, it.offset = fmt.Sprintf("%s: %s", w.Name, form.Target()), uint64(i)
 			}
-			if opens(w) {
-				it.Opening = l.Known.Attempts(w)
+			if it.Opening > 0 {
+				opening = append(opening, it)
+			} else {
+				probes = append(probes, it)
 			}
-			// A run with bulk writes has one catch-up. Without those, the second has megabytes.
-			if it.Opening > 0 && (w.Activity == provoke.Serving || w.Activity == provoke.CatchUp && (l.Known.Provoked[w.Name] || !l.hasBulk())) {
-				it.Opening++
-			}
-			probes = append(probes, it)
 		}
-	}
-	for i, h := range store.Hits() {
-		for j, w := range works {
+		for i, h := range store.Hits() {
 			it := Item{Name: h.Name + " during " + w.Name, Weight: 1, Work: w, Hit: h, style: concentrated, offset: uint64(i + j)}
-			ownFiles := i == 0 && w.Activity == provoke.Admin && len(l.Known.Calls(w)) > 0
-			if crash := w.Activity == provoke.Serving && h.Crashes() && !h.FailsDisk() && store.Nodes > 1; l.Cluster == history.Simulated && (ownFiles || crash) {
-				if it.Opening = 1; ownFiles && store.Nodes > 1 { // a cluster gets through few of its points in a run
-					it.Opening = 3
-				}
-			}
-			if l.Known.CanHit(w, h) {
+			switch it.Opening = l.openingHits(w, h, store); {
+			case !l.Known.CanHit(w, h):
+			case it.Opening > 0:
+				opening = append(opening, it)
+			default:
 				hits = append(hits, it)
 			}
 		}
 	}
 	slices.SortStableFunc(hits, func(a, b Item) int { return cmp.Compare(a.offset, b.offset) })
-	late := func(it Item) bool { return it.Opening == 0 }
 	first := len(hits) / 8
-	hits = append(interleave(hits[:first], lists.Filter(probes, late)), hits[first:]...)
-	return slices.DeleteFunc(probes, late), hits
+	return opening, append(interleave(hits[:first], probes), hits[first:]...)
+}
+
+// openingProbes returns how many runs of the opening only provoke some work. The simulation opens
+// with the work that no scenario has.
+func (l lister) openingProbes(w provoke.Work) int {
+	if l.Cluster != history.Simulated {
+		return 0
+	}
+	switch attempts := l.Known.Attempts(w); w.Activity {
+	case provoke.Serving:
+		return attempts + 1
+	case provoke.Admin, provoke.Stall, provoke.Cancel:
+		return attempts
+	case provoke.CatchUp:
+		if l.Stateless { // such nodes have little to catch up on
+			return 0
+		}
+		// A run with bulk writes has one catch-up. Without those, the second has megabytes.
+		if l.Known.Provoked[w.Name] || !l.hasBulk() {
+			attempts++
+		}
+		return attempts
+	}
+	return 0
+}
+
+// openingHits returns how many runs of the opening hit some work in one way. The simulation crashes
+// in each admin operation that has its own files. A cluster gets few crash states at first, so it
+// also opens with kills and power failures during requests.
+func (l lister) openingHits(w provoke.Work, h provoke.Hit, store provoke.Store) int {
+	ownFiles := w.Activity == provoke.Admin && h.Name == store.Hits()[0].Name && len(l.Known.Calls(w)) > 0
+	switch cluster := store.Nodes > 1; {
+	case l.Cluster != history.Simulated:
+	case ownFiles && cluster: // it gets through few of its points in a run
+		return 3
+	case ownFiles, cluster && w.Activity == provoke.Serving && h.Crashes() && !h.FailsDisk():
+		return 1
+	}
+	return 0
 }
 
 // hasBulk reports whether any workload can write in bulk.

@@ -249,7 +249,11 @@ func (s Series) sizes(st *style) []string {
 			all = values{strconv.Itoa(min(st.maxNodes, s.Options.Nodes))}
 		}
 	}
-	all = slices.DeleteFunc(all, func(size string) bool { return upperBound(size) < st.minNodes })
+	least := st.minNodes
+	if st.peers {
+		least = min(st.maxNodes, s.MaxNodes())
+	}
+	all = slices.DeleteFunc(all, func(size string) bool { return upperBound(size) < least })
 	if small := slices.DeleteFunc(slices.Clone(all), func(size string) bool { return upperBound(size) > st.maxNodes }); len(small) > 0 {
 		all = small
 	} else if st.maxNodes == 1 && len(all) > 0 { // it wants the cheapest

@@ -160,11 +160,13 @@ func TestFixedOptionsDoNotVary(t *testing.T) {
 	}
 }
 
-func TestWebAssemblyNodesGetEveryKindAloneAndMostInBursts(t *testing.T) {
+func TestWebAssemblyNodesGetEveryKindAndMostInBursts(t *testing.T) {
 	runs := first(t, simulated(t, newSeries(), history.Wasm), 120)
 	for _, kind := range slices.DeleteFunc(sim.Kinds(), func(kind string) bool { return kind == "reshard" }) {
-		if !slices.ContainsFunc(runs, func(p picked) bool { return len(p.Nemesis) == 1 && kindOf(p.Nemesis[0]) == kind }) {
-			t.Errorf("%s is never alone", kind)
+		if !slices.ContainsFunc(runs, func(p picked) bool {
+			return p.style != swarm.name && slices.ContainsFunc(p.Nemesis, func(fault string) bool { return kindOf(fault) == kind })
+		}) {
+			t.Errorf("only a swarm can have %s", kind)
 		}
 	}
 	someButNotAll(t, runs, map[string]func(picked) bool{

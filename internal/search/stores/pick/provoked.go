@@ -14,7 +14,16 @@ import (
 
 // concentrated has the settings of the runs that repeat one kind of work. With few operations
 // between them, a run affords more repetitions.
-var concentrated = staged(8*time.Second, style{name: "concentrated", faults: choice.all, loads: weights[load]{{1, few}, {2, sparse}, {1, spells}}})
+var concentrated = staged(8*time.Second, style{name: "concentrated", faults: choice.all, peers: true, loads: weights[load]{{1, few}, {2, sparse}, {1, spells}}})
+
+// Races is the item whose runs have only concurrent requests and held threads. It is not among
+// [Series.Items], since a soak gives it a share of its own.
+var Races = Item{Name: "races", Work: provoke.Requests, style: concentrated}
+
+// HasRaces reports whether the series has [Races]. A cluster has [Storms] instead.
+func (s Series) HasRaces() bool {
+	return s.Cluster == history.Simulated && s.isStore() && s.MaxNodes() == 1
+}
 
 // storeOf returns what a plan may do in a run with some options. It leaves out the faults whose
 // targets the user has chosen, and those that would excuse a violation.
@@ -94,8 +103,8 @@ func (s Series) styleFor(it Item, n uint64) *style {
 	if !probes && n < uint64(it.Opening) {
 		alone = it.Work.Activity == provoke.Serving
 	}
-	if st.minNodes = min(st.maxNodes, s.MaxNodes()); alone && !it.Work.NeedsPeers() && !it.Hit.NeedsPeers() {
-		st.minNodes, st.maxNodes = 1, 1
+	if alone && !it.Work.NeedsPeers() && !it.Hit.NeedsPeers() {
+		st.maxNodes = 1
 	}
 	if s.Cluster == history.Simulated {
 		st.lengths = halved(st.lengths)

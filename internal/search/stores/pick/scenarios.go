@@ -84,7 +84,7 @@ var (
 	crashes       = staged(14*time.Second, style{name: "crashes", faults: scenarioGroup("crashes"), workloads: writeDetectors, loads: crashLoad, opening: perDisk, torn: true})
 	diskErrors    = staged(10*time.Second, style{name: "disk errors", faults: scenarioGroup("disk-errors"), workloads: tearDetectors, loads: crashLoad, torn: true, opening: twice})
 	eachFault     = staged(24*time.Second, style{name: "each fault", faults: choice.eachFault, workloads: orderDetectors, opening: perPortion})
-	clocks        = staged(14*time.Second, style{name: "clocks", faults: scenarioGroup("clocks"), workloads: orderDetectors, opening: twice})
+	clocks        = staged(14*time.Second, style{name: "clocks", faults: scenarioGroup("clocks"), peers: true, workloads: orderDetectors})
 )
 
 // The styles of the items for workloads, their features, and settings.

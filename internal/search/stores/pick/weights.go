@@ -42,6 +42,7 @@ type style struct {
 	// The sizes of cluster that it needs; 0 means no limit.
 	minNodes, maxNodes int
 	largest            bool // it takes the largest of them
+	peers              bool // it takes a cluster, if the store can have one
 	// workloads lists groups of workloads, in order of preference. The style uses the first of
 	// which the store has any. Otherwise it takes turns with the other styles at all workloads.
 	workloads      [][]use
@@ -64,9 +65,8 @@ type style struct {
 type opening int
 
 const (
-	once opening = iota
-	never
-	twice // in the simulation, each with half its length; otherwise once
+	once  opening = iota
+	twice         // in the simulation, each with half its length; otherwise once
 	thrice
 	perDisk    // one for each disk model
 	perPortion // one for each portion of the faults
@@ -162,18 +162,15 @@ var unmodified = weights[*style]{
 		lengths: anyLength, loads: weights[load]{{4, sparse}, {2, crowded}, {2, spells}, {1, full}}, thresholds: weights[thresholds]{{1, someDefault}, {4, manyLowest}},
 	}},
 	{3, &style{name: "lag", faults: choice.lag, minNodes: 3, lengths: weights[time.Duration]{{7, 20 * time.Second}, {1, long}}, loads: weights[load]{{1, full}}, thresholds: lowThresholds}},
-	{2, &style{name: "bursts", faults: choice.bursts, minNodes: 3, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
-	{3, &style{name: "swarm", faults: choice.all, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
-	{2, races},
+	{2, bursts},
+	{5, swarm},
 	{5, messages},
 }
 
-// The styles that are also items of a soak.
 var (
-	races = &style{
-		name: "races", faults: choice.all, maxNodes: 3, workloads: contended, holds: true, opening: never,
-		lengths: weights[time.Duration]{{1, 12 * time.Second}}, loads: weights[load]{{1, crowded}}, thresholds: lowThresholds,
-	}
+	bursts = &style{name: "bursts", faults: choice.bursts, minNodes: 3, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}
+	swarm  = &style{name: "swarm", faults: choice.all, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}
+	// messages is also an item of a soak.
 	messages = &style{name: "messages", faults: choice.messages, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}
 )
 
@@ -203,17 +200,10 @@ var wasmLoad = weights[load]{{1, load{simulated: runspec.Traffic{
 // sensitive lists the workloads that notice a single stale read or lost write among many features.
 var sensitive = [][]use{{randomRequests, ranges, currentRegisters, randomRequests, leases, appends}}
 
-// wasm holds the styles for WebAssembly nodes. The smallest cluster that survives a failure is the
-// fastest.
-var wasm = weights[*style]{
-	{6, &style{name: "bursts", faults: choice.bursts, minNodes: 3, maxNodes: 3, workloads: sensitive}},
-	{2, &style{name: "bursts", faults: choice.bursts, minNodes: 3, workloads: sensitive}},
-	{4, &style{name: "bursts", faults: choice.bursts, minNodes: 3, maxNodes: 3}},
-	{4, &style{name: "one fault", faults: choice.oneKind, maxNodes: 3}},
-	{1, &style{name: "one fault", faults: choice.oneKind}},
-	{2, &style{name: "swarm", faults: choice.all, maxNodes: 3, workloads: sensitive}},
-	{1, &style{name: "swarm", faults: choice.all}},
-}
+// wasm holds the styles for WebAssembly nodes. Most are brief ones, since the smallest cluster that
+// survives a failure is the fastest. Some kinds of fault check the store's response only while no
+// other is active.
+var wasm = weights[*style]{{10, briefBursts}, {3, briefEachFault}, {1, diskErrors}, {3, bursts}, {3, swarm}}
 
 // fixed is the style of runs whose faults are fixed: by a plan, a planted bug, or --nemesis in a
 // search.

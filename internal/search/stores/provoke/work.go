@@ -73,6 +73,9 @@ type Work struct {
 	target string
 }
 
+// Requests is the work that every store has.
+var Requests = Work{Name: "requests", Activity: Serving}
+
 // NeedsPeers reports whether the work takes a cluster.
 func (w Work) NeedsPeers() bool { return w.Activity >= Failover || w.target == nemesis.All }
 
@@ -82,19 +85,20 @@ func (w Work) Target() string { return w.target }
 // followsHeal reports whether the work begins only when the fault that provokes it is healed.
 func (w Work) followsHeal() bool { return w.Activity == Restart || w.Activity == CatchUp }
 
-// Works returns all that the store can be made to do.
+// Works returns all that the store can be made to do. The work that one node can show comes first,
+// since its runs are the cheapest.
 func (s Store) Works() []Work {
-	all := []Work{{Name: "requests", Activity: Serving}}
+	all := []Work{Requests}
 	add := func(possible bool, w Work, kinds ...nemesis.Kind) {
 		if w.kinds = lists.Filter(kinds, func(k nemesis.Kind) bool { return k.Name != "" }); possible && len(w.kinds) > 0 {
 			all = append(all, w)
 		}
 	}
-	replicated := s.Nodes > nemesis.SmallCluster
-	add(replicated, Work{Name: "catch-up", Activity: CatchUp}, s.kind(cut), s.kind(kill), s.kind(pause))
 	for _, k := range s.Kinds {
 		add(slices.Contains(k.Effects, history.EffectAdmin) && !slices.Contains(s.Refused, k.Name), Work{Name: "admin " + k.Name, Activity: Admin}, k)
 	}
+	replicated := s.Nodes > nemesis.SmallCluster
+	add(replicated, Work{Name: "catch-up", Activity: CatchUp}, s.kind(cut), s.kind(kill), s.kind(pause))
 	add(true, Work{Name: "recovery", Activity: Restart}, s.kind(kill), s.kind(power))
 	add(replicated && s.FailsOver, Work{Name: "failover", Activity: Failover}, s.kind(cut), s.kind(pause), s.kind(kill))
 	add(s.Nodes > 1 && !s.KeepsQuorum, Work{Name: "recovery of all nodes", Activity: Restart, target: nemesis.All}, s.kind(kill), s.kind(power))
