@@ -151,3 +151,10 @@ func TestAWorldThatCannotBeSavedStartsFromBoot(t *testing.T) {
 		t.Errorf("warnings:\n%s", got)
 	}
 }
+
+func TestAPowerFailureIsNotDueBeforeTheNodeExists(t *testing.T) {
+	s := supervisor{progress: progress{ready: true}}
+	if s.Updates = []Update{{Outage: 1}}; s.updateIsDue() {
+		t.Error("it is due")
+	}
+}

@@ -77,7 +77,8 @@ func (s *supervisor) nextDue() (time.Duration, bool) {
 func (s *supervisor) updateIsDue() bool {
 	at, pending := s.nextDue()
 	if pending && s.Updates[s.applied].Outage > 0 {
-		return s.nodes[0].machine.Outages() >= s.Updates[s.applied].Outage
+		// A plan with a fault in the first start arrives before the node exists.
+		return len(s.nodes) > 0 && s.nodes[0].machine.Outages() >= s.Updates[s.applied].Outage
 	}
 	return pending && s.world.Now() >= at
 }
