@@ -115,3 +115,17 @@ func TestTheFirstScreenOfASoakSaysWhatHappened(t *testing.T) {
 	}
 	b.NoProblems(t)
 }
+
+func TestFaultsThatOnlyFailingRunsHadCountAsTested(t *testing.T) {
+	for _, tookEffect := range []bool{false, true} {
+		s := morning(1)
+		s.Runs[0].Evidence, s.Runs[1].Failures[0].Violates[0].Faults = guarantee.Evidence{}, faultclass.SetOf("crashes")
+		s.Scope.Faults = []guarantee.Kind{{Name: "kill", Class: "crashes"}, {Name: "power", Class: "power"}}
+		s.Sum()
+		s.Faults = map[string]bool{"kill": true, "pause": true, "restart": true, "cpu": true, "power": tookEffect}
+		var b strings.Builder
+		if err := soak.WriteMarkdown(&b, s); err != nil || strings.Contains(b.String(), "Faults: crashes and power failures.") != tookEffect {
+			t.Errorf("the power has failed: %t; %v\n%s", tookEffect, err, &b)
+		}
+	}
+}

@@ -66,7 +66,12 @@ func (s summary) tested() (all []statement) {
 	t := s.tableOf(s.Guarantees)
 	checked := t.where(func(c cell) bool { return c.Runs > 0 || c.Result == guarantee.Violated && !c.Implied })
 	faults := lists.Filter(t.Columns, func(class faultclass.Class) bool {
-		return class != faultclass.None && class != faultclass.Mixed && slices.ContainsFunc(checked, func(c cell) bool { return c.Faults == class })
+		// A class has only implied cells if its runs have all failed, and milder faults are enough.
+		tookEffect := func(k guarantee.Kind) bool { return k.Class == class && s.Faults[k.Name] }
+		tested := func(c cell) bool {
+			return c.Faults == class && (c.Runs > 0 || c.Result == guarantee.Violated && (!c.Implied || slices.ContainsFunc(s.Scope.Faults, tookEffect)))
+		}
+		return class != faultclass.None && class != faultclass.Mixed && len(t.where(tested)) > 0
 	})
 	names := lists.Map(faults, faultclass.Class.Noun)
 	if kinds := lists.Filter(slices.Sorted(maps.Keys(s.Faults)), func(kind string) bool { return s.Faults[kind] }); len(kinds) <= len(names)+1 {

@@ -132,7 +132,7 @@ func TestAStorySaysOnlyWhatTheRunShows(t *testing.T) {
 		{Time: time.Second, Node: "n1", Code: 137},
 		{Time: 2 * time.Second, Node: "n1", Code: 1, Logged: int64(len(line))},
 	}
-	check(run, report, ack+"At 1.000 s"+cut+calls+"\nAt 2.000 s, n1 exited by itself with code 1. The last line in n1's log: cannot read log-1")
+	check(run, report, ack+"At 1.000 s"+cut+calls+"\nAt 2.000 s, n1 exited by itself with code 1. The last line that n1 logged before it exited: cannot read log-1")
 	run, report = powerFailures(9)
 	check(run, report, ack+"At 1.000 s"+cut+"\nFrom 2.000 s on, there were 7 more faults (power).\nAt 9.000 s"+cut)
 }

@@ -42,7 +42,7 @@ func TestTheClueOfAnExitIsItsLastLine(t *testing.T) {
 	if err := os.WriteFile(run.Logs[0], []byte(before+after), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	for summary, want := range map[string]string{"n1 exited.": "The last line in n1's log: Broken pipe", "n1 logged Broken pipe.": ""} {
+	for summary, want := range map[string]string{"n1 exited.": "The last line that n1 logged before it exited: Broken pipe", "n1 logged Broken pipe.": ""} {
 		if got := exitOf(run, checker.Anomaly{Node: "n1", Summary: summary}); got != want {
 			t.Errorf("%s: got %q", summary, got)
 		}

@@ -224,7 +224,7 @@ func lastLine(run *history.Run, e history.NodeExit) string {
 	if line == "" || isIndented(line) { // that is the end of a stack trace
 		return ""
 	}
-	return fmt.Sprintf(" The last line in %s's log: %s", e.Node, prose.Clip(line, limit))
+	return fmt.Sprintf(" The last line that %s logged before it exited: %s", e.Node, prose.Clip(line, limit))
 }
 
 // downfall returns the period in which a node that crashed or did not restart went wrong: from
