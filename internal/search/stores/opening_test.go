@@ -128,6 +128,9 @@ func TestOnlyASimulatedSingleNodeHasAShareForRaces(t *testing.T) {
 	if racesOf(simulatedFile(t, replicated)).Next != nil || racesOf(newSeries([]string{"register"})).Next != nil {
 		t.Error("a cluster has them too")
 	}
+	if single.Options.Nemesis = []string{"kill"}; racesOf(single).Next != nil {
+		t.Error("they take time from the user's faults")
+	}
 }
 
 func TestTheOpeningSkewsTheClockOfADeposedLeader(t *testing.T) {

@@ -37,7 +37,7 @@ func (s *Subject) searchSources() (all []soak.Source) {
 		{s.sourceOf(s.sequenceOf(pick.Races), s.hasRaces), shares{1, 2, 2}},
 		{s.states(false), shares{1, 6, 10}}, // a single node has most of its bugs in recovery
 		{s.states(true), shares{1, 1, 3}},
-		{s.checklists(), shares{0, 1, 6}},
+		{s.checklists(), shares{0, 2, 6}},
 		{s.sourceOf(s.sequenceOf(pick.Chains), s.hasChains), shares{0, 4, 5}},
 		{s.sourceOf(series.deploying(), len(s.items) > 0 && series.hasDeployments()), shares{0, 2, 2}},
 	} {

@@ -51,7 +51,7 @@ type Subject struct {
 	withDisk       runspec.Options // those of the series, while it is stateless
 	enumeration    *Enumeration    // nil in a search
 	boots          boots
-	hadBasics      bool     // see Owed
+	lastOwed       int      // how many kinds of fault the last run of Owed was to have
 	attempts       attempts // of a gate
 
 	dir        string
@@ -224,7 +224,8 @@ func (s *Subject) Again(was ledger.Run) (run Run, err error) {
 	return run, soak.ErrNoRun
 }
 
-// Owed implements [soak.Subject]. One short run has all the missing kinds of fault.
+// Owed implements [soak.Subject]. One short run has all the missing kinds of fault. If it had time
+// for only some of them, another follows.
 func (s *Subject) Owed(number int) (Run, error) {
 	if s.record.IsGate() {
 		return s.attempts.next(s.series.Rounds, s.record)
@@ -235,9 +236,10 @@ func (s *Subject) Owed(number int) (Run, error) {
 	if s.needsAbsence() && s.record.Turns[absenceSource] == 0 && !isBusy(s.record) {
 		return s.absence(s.record.Untried()).Next(number)
 	}
-	if len(s.record.Untried()) == 0 || ledger.Lacks(s.record, ledger.LossyDisk) || s.hadBasics || s.series.OnlyStates || isBusy(s.record) {
+	untried := s.record.Untried()
+	if len(untried) == 0 || len(untried) == s.lastOwed || ledger.Lacks(s.record, ledger.LossyDisk) || s.series.OnlyStates || isBusy(s.record) {
 		return Run{}, soak.ErrNoRun
 	}
-	s.hadBasics = true
-	return s.series.Basics(number, s.record.Untried())
+	s.lastOwed = len(untried)
+	return s.series.Basics(number, untried)
 }

@@ -74,7 +74,7 @@ func TestASoakTriesTheBasicFaultsBeforeItEnds(t *testing.T) {
 		t.Fatalf("one run: exit %d\n%s", exit, out)
 	}
 	out, exit, record = soaked(t, append(args, "--store", t.TempDir(), "--time", "1ms"))
-	if exit != e2e.ExitValid || len(record.Runs) != 2 {
+	if exit != e2e.ExitValid || len(record.Runs) != 3 { // the missing faults take two runs
 		t.Errorf("no time: exit %d\n%s", exit, out)
 	}
 }

@@ -20,9 +20,10 @@ var concentrated = staged(8*time.Second, style{name: "concentrated", faults: cho
 // [Series.Items], since a soak gives it a share of its own.
 var Races = Item{Name: "races", Work: provoke.Requests, style: concentrated}
 
-// HasRaces reports whether the series has [Races]. A cluster has [Storms] instead.
+// HasRaces reports whether the series has [Races]. A cluster has [Storms] instead, and a user who
+// has named some faults wants the time spent on those.
 func (s Series) HasRaces() bool {
-	return s.Cluster == history.Simulated && s.isStore() && s.MaxNodes() == 1
+	return s.Cluster == history.Simulated && len(s.Options.Nemesis) == 0 && s.isStore() && s.MaxNodes() == 1
 }
 
 // storeOf returns what a plan may do in a run with some options. It leaves out the faults whose
