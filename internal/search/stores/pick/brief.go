@@ -63,8 +63,7 @@ func (s Series) alone(st *style, workload string, seed int64) (o runspec.Options
 
 // briefStyles returns one round of styles.
 func (s Series) briefStyles() weights[*style] {
-	each := brief(6*time.Second, style{name: "each workload", faults: among(scenarioGroups("failovers"), "partition", "kill"), allWorkloads: true})
-	return append(weights[*style]{{len(s.Workloads), each}}, briefRound...)
+	return append(weights[*style]{{len(s.Workloads), briefEachWorkload}}, briefRound...)
 }
 
 var (
@@ -109,9 +108,10 @@ var (
 		brief(5*time.Second, style{name: "crashes", faults: scenarioGroups("crashes"), minNodes: 3, loads: frugal}),
 		brief(5*time.Second, style{name: "failovers", faults: among(scenarioGroups("failovers"), takeovers...), minNodes: 3, loads: volleys}),
 	}
-	briefBursts    = brief(10*time.Second, style{name: "bursts", faults: choice.bursts, workloads: sensitive})
-	briefEachFault = brief(20*time.Second, style{name: "each fault", faults: choice.eachFault, workloads: lossDetectors, loads: frugal})
-	mild           = brief(4*time.Second, style{name: "mild faults", faults: among(scenarioGroups(nemesis.EachFault), "partition", "pause"), minNodes: 3, loads: frugal})
+	briefBursts       = brief(10*time.Second, style{name: "bursts", faults: choice.bursts, workloads: sensitive})
+	briefEachWorkload = brief(6*time.Second, style{name: "each workload", faults: among(scenarioGroups("failovers"), "partition", "kill"), allWorkloads: true})
+	briefEachFault    = brief(20*time.Second, style{name: "each fault", faults: choice.eachFault, workloads: lossDetectors, loads: frugal})
+	mild              = brief(4*time.Second, style{name: "mild faults", faults: among(scenarioGroups(nemesis.EachFault), "partition", "pause"), minNodes: 3, loads: frugal})
 )
 
 // briefRound holds the styles of a round, besides one run for each workload.

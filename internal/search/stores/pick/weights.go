@@ -162,14 +162,13 @@ var unmodified = weights[*style]{
 		lengths: anyLength, loads: weights[load]{{4, sparse}, {2, crowded}, {2, spells}, {1, full}}, thresholds: weights[thresholds]{{1, someDefault}, {4, manyLowest}},
 	}},
 	{3, &style{name: "lag", faults: choice.lag, minNodes: 3, lengths: weights[time.Duration]{{7, 20 * time.Second}, {1, long}}, loads: weights[load]{{1, full}}, thresholds: lowThresholds}},
-	{2, bursts},
+	{2, &style{name: "bursts", faults: choice.bursts, minNodes: 3, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}},
 	{5, swarm},
 	{5, messages},
 }
 
 var (
-	bursts = &style{name: "bursts", faults: choice.bursts, minNodes: 3, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}
-	swarm  = &style{name: "swarm", faults: choice.all, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}
+	swarm = &style{name: "swarm", faults: choice.all, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}
 	// messages is also an item of a soak.
 	messages = &style{name: "messages", faults: choice.messages, lengths: anyLength, loads: anyLoad, thresholds: anyThresholds}
 )
@@ -203,7 +202,7 @@ var sensitive = [][]use{{randomRequests, ranges, currentRegisters, randomRequest
 // wasm holds the styles for WebAssembly nodes. Most are brief ones, since the smallest cluster that
 // survives a failure is the fastest. Some kinds of fault check the store's response only while no
 // other is active.
-var wasm = weights[*style]{{10, briefBursts}, {3, briefEachFault}, {1, diskErrors}, {3, bursts}, {3, swarm}}
+var wasm = weights[*style]{{10, briefBursts}, {3, briefEachFault}, {1, diskErrors}, {3, briefEachWorkload}, {3, swarm}}
 
 // fixed is the style of runs whose faults are fixed: by a plan, a planted bug, or --nemesis in a
 // search.
