@@ -31,7 +31,7 @@ func TestAListedIDHidesNoOtherLostWrite(t *testing.T) {
 	if err := os.WriteFile(known, []byte(first.Failures[0].Name()), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	out, exit, again := night("sync-first", "4", "--known", known)
+	out, exit, again := night("sync-first", "5", "--known", known)
 	confirmed := func(r reports.SoakRun) bool { return len(r.Failures) > 0 && len(r.Failures[0].GoneWithout) > 0 }
 	if exit != e2e.ExitValid || !slices.ContainsFunc(again.Runs, confirmed) {
 		t.Errorf("the same bug: exit %d\n%s", exit, out)
