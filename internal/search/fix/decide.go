@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"rift/internal/base/cli/plural"
+	"rift/internal/prose"
 	"rift/internal/search/ledger/tally"
 )
 
@@ -76,15 +77,17 @@ func (t *test) decide(wanted int) (Outcome, string) {
 	return Unknown, fmt.Sprintf("With other timing, %s. That may be chance: it takes %d failures of the old build.", t.rates(), tally.Proof)
 }
 
-// otherViolation says when the new build had another violation, if it did.
+// otherViolation says when the new build had another violation, and what the first one was. It
+// returns "" if there was none.
 func (t *test) otherViolation() string {
-	switch {
-	case t.results[tally.Hidden] > 0:
-		return fmt.Sprintf("The new build has another violation in %d of %s.", t.results[tally.Hidden], tries(t.OfBuild.All()))
-	case t.examples[tally.Hidden].how != "":
-		return fmt.Sprintf("The new build has another violation %s.", t.examples[tally.Hidden].how)
+	first := t.examples[tally.Hidden]
+	when := first.how
+	if n := t.results[tally.Hidden]; n > 0 {
+		when = fmt.Sprintf("in %d of %s", n, tries(t.OfBuild.All()))
+	} else if when == "" {
+		return ""
 	}
-	return ""
+	return fmt.Sprintf("The new build has another violation %s. %s", when, prose.Lead(first.Report.Reason))
 }
 
 // odds says how sure the tries make it that the bug is gone.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/search/ledger/tally"
 	"rift/internal/search/trial"
@@ -50,7 +51,7 @@ func compare(t *testing.T, cluster, old, new string, jobs int) *test {
 	p := trial.NewPool(runner.Runner{Progress: io.Discard, Log: slog.Default()}, trial.Limits{})
 	defer p.Close()
 	p.Jobs, p.Recorded = jobs, func(one trial.Trial) (trial.Outcome, error) {
-		return trial.Outcome{Run: &history.Run{Test: one.Test}}, nil
+		return trial.Outcome{Run: &history.Run{Test: one.Test}, Report: checker.Report{Reason: "Run " + one.Test.Workload + " ended. More follows."}}, nil
 	}
 	test := &test{Experiment: Experiment{Subject: script{old: old, new: new}, Pool: p, Build: &trial.Build{}, strict: true}}
 	own := map[string]*history.Run{history.Simulated: {}}[cluster]
@@ -75,8 +76,8 @@ func TestAComparisonStopsOnceTheAnswerIsKnown(t *testing.T) {
 		{sim, "f", "p", Fixed, 20, "the old build fails 10 of 10 tries, the new one 0 of 20"},
 		{real, "f", "pu?p", Fixed, 9, "fails 7 of 7 tries, the new one 0 of 7 (and has no verdict in 2 more)"},
 		{sim, "f", "pppf", NotFixed, 4, "the new one 1 of 4"},
-		{sim, "f", "op", FixedBut, 8, "another violation in 1 of 8 tries"},
-		{sim, "f", "o", OtherViolation, 6, "another violation in 6 of 6 tries"},
+		{sim, "f", "op", FixedBut, 8, "another violation in 1 of 8 tries. Run o ended. With other timing"},
+		{sim, "f", "o", OtherViolation, 6, "another violation in 6 of 6 tries. Run o ended."},
 		{sim, "f", "?", Unknown, 6, "The new build has no verdict in 6 of 6 tries"},
 		{sim, "f", "h", Unknown, 6, "final reads fail with other timing"},
 		{sim, "f", "php", Unknown, 21, "final reads fail with other timing"},
