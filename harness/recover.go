@@ -55,7 +55,7 @@ func (r *run) recoverPhase(ctx context.Context) bool {
 		}
 		r.awaitCatchUp(ctx)
 	default:
-		note = fmt.Sprintf("the cluster did not recover within %s after the last fault was healed: %s", recovery.Took.Round(time.Second), recovery.Missing)
+		note = fmt.Sprintf("the cluster did not recover within %s after the main phase: %s", recovery.Took.Round(time.Second), recovery.Missing)
 		r.driver.nodes = r.cluster.serving(r.cluster.answering(ctx))
 	}
 	p := history.Phase{Name: history.QuiescePhase, Start: start, End: r.record.Now(), Note: note}
@@ -170,7 +170,11 @@ func (c *Cluster) missing(err error) string {
 		reasons = append(reasons, reason)
 	}
 	if len(reasons) == 0 || !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, nemesis.ErrEndedAtOnce) {
-		reasons = slices.Insert(reasons, 0, err.Error())
+		reason := err.Error()
+		if late, ok := err.(interface{ Missing() string }); ok {
+			reason = late.Missing() // the error's own time is only that of the last attempt
+		}
+		reasons = slices.Insert(reasons, 0, reason)
 	}
 	return strings.Join(reasons, "; ")
 }

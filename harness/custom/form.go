@@ -34,10 +34,13 @@ type lateError struct {
 	ctx   error
 }
 
-// Error describes what is still missing.
+// Error describes what is still missing, and after how long.
 func (e lateError) Error() string {
-	return fmt.Sprintf("after %s, %s", e.after.Round(time.Second), ops.WithoutOutcome(e.what))
+	return fmt.Sprintf("after %s, %s", e.after.Round(time.Second), e.Missing())
 }
+
+// Missing returns what is still missing, without the time.
+func (e lateError) Missing() string { return ops.WithoutOutcome(e.what) }
 
 // Unwrap returns the context's error.
 func (e lateError) Unwrap() error { return e.ctx }

@@ -98,7 +98,7 @@ func TestAFaultExcusesOnlyTheRestartsThatItCanPrevent(t *testing.T) {
 		}
 		checker.Phases[1].Recovery = &history.Recovery{Down: []string{"n1"}, Exits: []history.Exit{{Node: "n1", Count: 4, Line: line}}}
 		r := checker.Check(t.Context(), h)
-		if r.Verdict != c.want || strings.Contains(r.Advice, "set `recovery:`") {
+		if r.Verdict != c.want || strings.Contains(r.Advice, "set `recovery:`") || !strings.Contains(r.Summary, "4 times in a row after logging: the lock is taken") {
 			t.Errorf("%s at %d s: %s, want %s: %s %s", c.kind, c.at, r.Verdict, c.want, r.Summary, r.Advice)
 		}
 	}

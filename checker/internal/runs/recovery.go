@@ -122,8 +122,11 @@ func (c Recovery) checkExits(r *verdict.Result, h history.History, back *history
 	if len(back.Down) > 0 {
 		a.Kind = noRestart
 	}
-	a.Summary = fmt.Sprintf("%s cannot restart: it exited %d times in a row with %s.",
-		exit.Node, exit.Count, strings.TrimSuffix(cmp.Or(exit.Line, "no output"), "."))
+	a.Summary = fmt.Sprintf("%s cannot restart: it exited %d times in a row, and logged nothing.", exit.Node, exit.Count)
+	if exit.Line != "" {
+		a.Summary = fmt.Sprintf("%s cannot restart: it exited %d times in a row after logging: %s.",
+			exit.Node, exit.Count, strings.TrimSuffix(exit.Line, "."))
+	}
 	a.Time = c.failingSince(h, exit.Node)
 	e := c.excuseRestart(h, exit.Node, a.Time)
 	if e.why == "" && exit.Line == "" {
@@ -138,7 +141,7 @@ func (c Recovery) checkHung(r *verdict.Result, h history.History, end history.Ph
 	hung := end.Recovery.Hung[0]
 	conclude(r, verdict.Anomaly{
 		Kind: noRecovery, Node: hung.Node, Rule: c.rule(), Steps: c.quote([]string{hung.Node}),
-		Summary: fmt.Sprintf("%s hangs, and did not recover within %s after the last fault was healed: %s.",
+		Summary: fmt.Sprintf("%s hangs, and did not recover within %s after the main phase: %s.",
 			hung.Node, words.Lasting(end.Recovery.Took), hung.How),
 	}, c.excuseRestart(h, hung.Node, history.Never))
 }
@@ -147,7 +150,7 @@ func (c Recovery) checkHung(r *verdict.Result, h history.History, end history.Ph
 func (c Recovery) checkOutage(r *verdict.Result, h history.History, end history.Phase) {
 	back := end.Recovery
 	a := verdict.Anomaly{Kind: noRecovery, Steps: c.quote(back.Down), Rule: c.rule()}
-	a.Summary = fmt.Sprintf("The cluster did not recover within %s after the last fault was healed: %s.",
+	a.Summary = fmt.Sprintf("The cluster did not recover within %s after the main phase: %s.",
 		words.Lasting(back.Took), strings.TrimSuffix(back.Missing, "."))
 	if len(back.Down) > 0 {
 		a.Kind, a.Node = noRestart, back.Down[0]
