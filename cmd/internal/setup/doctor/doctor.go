@@ -55,6 +55,9 @@ func (d *Doctor) Examine(ctx context.Context, cluster string) (Findings, error) 
 	default:
 		err = d.examine(ctx, cluster)
 	}
+	if ctx.Err() != nil { // any other error is probably its consequence
+		err = harness.ErrInterrupted
+	}
 	return d.findings, err
 }
 

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"slices"
@@ -12,6 +13,15 @@ import (
 	"rift/harness/machine"
 	"rift/nemesis"
 )
+
+func TestAnInterruptedExaminationBlamesNothingElse(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	d := Doctor{Show: func(Finding) error { return ctx.Err() }}
+	if _, err := d.Examine(ctx, "local"); !errors.Is(err, harness.ErrInterrupted) {
+		t.Errorf("got %v", err)
+	}
+}
 
 func TestEachCauseIsListedOnce(t *testing.T) {
 	all := Findings{
