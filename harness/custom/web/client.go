@@ -82,7 +82,7 @@ func (c *client) cas(ctx context.Context, op history.Op, values map[string]strin
 	r := c.requests["cas"]
 	if string(pair[0]) == "null" {
 		if r = c.requests[create]; r == nil {
-			return nil, fmt.Errorf("%s (a cas on a missing key) (%w)", lastwrite.NoCreate, harness.ErrDidNotHappen)
+			return nil, fmt.Errorf("%w (a cas on a missing key) (%w)", lastwrite.ErrNoCreate, harness.ErrDidNotHappen)
 		}
 	}
 	versioned := r.uses(version)

@@ -3,6 +3,7 @@
 package lastwrite
 
 import (
+	"errors"
 	"bytes"
 	"cmp"
 	"encoding/json"
@@ -89,12 +90,12 @@ func FunctionOf(o history.Operation) string {
 	return o.F
 }
 
-// NoCreate begins the error of a [Create] that was never sent, since the client lacks it.
-const NoCreate = "the system file has no request for create"
+// ErrNoCreate begins the error of a [Create] that was never sent, since the client lacks it.
+var ErrNoCreate = errors.New("the system file has no request for create")
 
 // CouldCreate reports whether an operation is a [Create] that a healthy store would have accepted.
 func CouldCreate(o history.Operation) bool {
-	return FunctionOf(o) == Create && !Mismatched(o) && !strings.HasPrefix(o.Error, NoCreate)
+	return FunctionOf(o) == Create && !Mismatched(o) && !strings.HasPrefix(o.Error, ErrNoCreate.Error())
 }
 
 // Mismatched reports whether an operation has failed only because its condition did not hold.

@@ -17,6 +17,7 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/base/secret"
 	"rift/internal/history/exchange"
+	"rift/internal/history/lastwrite"
 	"rift/workloads"
 )
 
@@ -79,6 +80,7 @@ func Run(ctx context.Context, s Subject, each func(Result)) (serves []workloads.
 			return nil, ctx.Err()
 		}
 		r := Result{What: c.what, Wrong: wrong, Harmless: c.harmless, Optional: c.optional, Calls: t.calls}
+		r.Optional = r.Optional || errors.Is(wrong, lastwrite.ErrNoCreate)
 		if err := t.exitDuring(r); err != nil {
 			return nil, err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/history/lastwrite"
 	"rift/workloads"
 )
 
@@ -82,6 +83,45 @@ func TestAClientMayHaveOneSetAndNoEmptyStrings(t *testing.T) {
 		}
 		if err != nil || failed != lossy || offers["values"] == lossy || !offers["set"] || offers["set-full"] || offers["prefix"] {
 			t.Errorf("lossy %t: failed %t, error %v, workloads %v", lossy, failed, err, offers)
+		}
+	}
+}
+
+// swapClient has a cas for keys that exist. For any other key, it returns an error.
+type swapClient struct {
+	modestClient
+	onMissing error
+}
+
+func (c *swapClient) Invoke(ctx context.Context, op history.Op) (json.RawMessage, error) {
+	var pair [2]json.RawMessage
+	switch {
+	case op.F != "cas" || json.Unmarshal(op.Value, &pair) != nil:
+		return c.modestClient.Invoke(ctx, op)
+	case c.values[op.Key] == nil:
+		return nil, c.onMissing
+	case string(c.values[op.Key]) != string(pair[0]):
+		return nil, harness.ErrMismatch
+	}
+	c.values[op.Key] = pair[1]
+	return op.Value, nil
+}
+
+func TestASystemFileMayHaveACasWithoutCreate(t *testing.T) {
+	for onMissing, want := range map[error][]string{
+		errors.Join(lastwrite.ErrNoCreate, harness.ErrDidNotHappen): nil,
+		harness.ErrMismatch: {"a cas from null creates the key"},
+	} {
+		c := &swapClient{modestClient{values: make(map[string]json.RawMessage)}, onMissing}
+		s := Subject{Functions: []string{"read", "write", "cas"}, Clients: []harness.Client{c}, Timeout: time.Minute}
+		var failed []string
+		_, err := Run(t.Context(), s, func(r Result) {
+			if r.Wrong != nil && !r.Optional {
+				failed = append(failed, r.What)
+			}
+		})
+		if err != nil || !slices.Equal(failed, want) {
+			t.Errorf("with %q: failed %q (%v), want %q", onMissing, failed, err, want)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func TestAPassNeedsEvidenceAndAFailureTheSameGuarantee(t *testing.T) {
 func TestAClientWithoutCreateCanPass(t *testing.T) {
 	create := []byte("[null,1]")
 	run := &history.Run{History: history.History{
-		{Type: history.Invoke, F: "cas", Value: create}, {Index: 1, Type: history.Fail, F: "cas", Value: create, Error: lastwrite.NoCreate},
+		{Type: history.Invoke, F: "cas", Value: create}, {Index: 1, Type: history.Fail, F: "cas", Value: create, Error: lastwrite.ErrNoCreate.Error()},
 	}}
 	if got, why := Judge(run, checker.Report{Verdict: checker.Valid}, Want{}); got != tally.Passed {
 		t.Errorf("got %d: %s", got, why)
