@@ -102,9 +102,9 @@ var fileFields = []yamlconf.Field[document]{
 		"the faults from which all nodes must recover; it replaces the default, which is faults that only stop processes or hold up messages; "+
 			"an entry such as `not damage` instead names a class of faults for which the system promises nothing"),
 	yamlconf.NewField("durable", durability, func(d *document, v string) { d.Durable = v },
-		"whether the system also survives power failures (except with --disk strict), or the option with which it does; "+
-			"if it does not, what they cause fails no soak; "+
-			"default: nodes must restart, but with no time limit"),
+		"whether the system promises to survive power failures on any disk but strict, or the option that makes it do so; "+
+			"with false, a failure that needs a power failure does not fail a soak; "+
+			"default: no write may be lost, and nodes must restart, but there is no time limit for that"),
 	yamlconf.NewField("keep-quorum", yamlconf.Bool, func(d *document, v bool) { d.KeepQuorum = v },
 		"whether faults must leave a majority, as with --keep-quorum; for a cluster that cannot recover without one, and has no recover"),
 	yamlconf.NewField("checksums", yamlconf.Bool, func(d *document, v bool) { d.Checksums = v },

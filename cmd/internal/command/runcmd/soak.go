@@ -105,7 +105,7 @@ Runs are saved in store/<name>, with a summary that is updated as the soak runs
 fixed or returned. For scripts, use 'rift report store/<name> --format findings'.
 
 Exit codes:
-  0  no promise was broken, and every test, basic fault and failover has a result
+  0  no guarantee was violated, and the required faults took effect
   1  a violation was found that --known does not list, or that --base lacks
   2  evidence is missing, or a run may hide a failure; the verdict says which
   3  the tests could not be run`,
@@ -139,11 +139,11 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.Lookup("nemesis").Usage = "faults to choose from (default: all that apply)"
 	f.Lookup("seed").Usage = "seed for the whole soak (default: random, printed at the start)"
 	f.StringSliceVarP(&o.workloads, "workloads", "w", nil, "workloads to run in rotation (default: all that the system supports)")
-	f.DurationVarP(&o.time, "time", "t", 0, "time limit, including shrinking (default: "+defaultSoakTime+", or "+defaultTestTime+" for tests; none with --runs or --crash-states)")
+	f.DurationVarP(&o.time, "time", "t", 0, "time limit; shrinking the first finding may take longer (default: "+defaultSoakTime+", or "+defaultTestTime+" for tests; none with --runs or --crash-states)")
 	f.IntVar(&o.runs, "runs", 0, "total number of runs, across all parts")
 	f.IntVar(&o.jobs, "jobs", 0, "in the simulation, number of runs at once (default: one for each core)")
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
-	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase; unless it is set, most runs of unmodified programs take 10s to 24s. For a command, the simulated time after which it counts as hung")
+	f.DurationVar(&o.test.Time, "run-time", time.Minute, "duration of each run's main phase, which turns crash states off; unless it is set, the soak picks a short one for each run. For a command, the simulated time after which it counts as hung")
 	f.StringVar(&o.cluster, "cluster", "auto", clusterHelp+" (default: sim if it can run your store, else auto)")
 	command.HideDefault(c, "cluster")
 	f.StringVar(&o.engine, "engine", runspec.Engines[0], "with --cluster sim, "+engineHelp)
