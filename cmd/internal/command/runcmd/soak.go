@@ -139,7 +139,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.Lookup("nemesis").Usage = "faults to choose from (default: all that apply)"
 	f.Lookup("seed").Usage = "seed for the whole soak (default: random, printed at the start)"
 	f.StringSliceVarP(&o.workloads, "workloads", "w", nil, "workloads to run in rotation (default: all that the system supports)")
-	f.DurationVarP(&o.time, "time", "t", 0, "time limit; shrinking the first finding may take longer (default: "+defaultSoakTime+", or "+defaultTestTime+" for tests; none with --runs or --crash-states)")
+	f.DurationVarP(&o.time, "time", "t", 0, "time limit; shrinking may exceed it (default: "+defaultSoakTime+", or "+defaultTestTime+" for tests; none with --runs or --crash-states)")
 	f.IntVar(&o.runs, "runs", 0, "total number of runs, across all parts")
 	f.IntVar(&o.jobs, "jobs", 0, "in the simulation, number of runs at once (default: one for each core)")
 	f.Var(&o.part, "part", "run one part of the soak, such as 3/100, for 'rift merge'; all parts need the same --seed")
