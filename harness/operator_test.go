@@ -16,6 +16,7 @@ import (
 	"rift/harness/gen"
 	"rift/harness/history"
 	"rift/harness/internal/hosttest"
+	"rift/harness/internal/sparetime"
 )
 
 // stuckSystem has nodes that do not form a cluster a second time until one of them is promoted.
@@ -24,6 +25,7 @@ type stuckSystem struct {
 	positions map[string]string // scripts, by node
 	writable  bool
 	promoted  string // a file with the name of that node
+	recovery  time.Duration
 	forms     int
 }
 
@@ -39,7 +41,7 @@ func (s *stuckSystem) Form(ctx context.Context, all []Node) error {
 	return s.onceSystem.Form(ctx, all)
 }
 
-func (s *stuckSystem) Survives(history.Test) (time.Duration, []string) { return time.Second, nil }
+func (s *stuckSystem) Survives(history.Test) (time.Duration, []string) { return s.recovery, nil }
 func (s *stuckSystem) OperatorAfter() time.Duration                    { return 100 * time.Millisecond }
 func (s *stuckSystem) Writable(context.Context, []Node) bool           { return s.writable }
 
@@ -63,7 +65,7 @@ func TestTheOperatorPromotesTheMostAdvancedNode(t *testing.T) {
 			hosts, o := newHosts(t, "local")
 			s := &stuckSystem{
 				onceSystem: onceSystem{program: hosttest.Echo(t)}, writable: tc.writable, promoted: filepath.Join(o.Dir, "promoted"),
-				positions: map[string]string{"n1": "echo 9", "n2": "echo reading; echo 10", "n3": tc.n3},
+				positions: map[string]string{"n1": "echo 9", "n2": "echo reading; echo 10", "n3": tc.n3}, recovery: time.Second,
 			}
 			const length = history.Duration(400 * time.Millisecond)
 			// The main phase ends with its one read, and without a fault no operator is called.
@@ -74,10 +76,11 @@ func TestTheOperatorPromotesTheMostAdvancedNode(t *testing.T) {
 				return gen.Op{F: "read", Key: "name"}
 			}
 			test := history.Test{Nodes: 3, Concurrency: 1, Time: history.Duration(time.Minute), OpTimeout: length}
-			if tc.promoted == "" { // it never recovers, so there is no need to wait long
-				test.Recovery = history.Duration(formTime / 2)
+			ctx := t.Context()
+			if tc.promoted == "" { // it never recovers, so a busy machine need not prolong the wait
+				ctx, s.recovery = sparetime.Virtual(ctx), formTime/2
 			}
-			if err := Run(t.Context(), Spec{
+			if err := Run(ctx, Spec{
 				Test:   test,
 				Plan:   history.Plan{Faults: []history.PlannedFault{{ID: 1, Kind: "kill", Target: "n1", For: length / 4}}},
 				Main:   gen.Limit(1, gen.Func(afterFault)),
