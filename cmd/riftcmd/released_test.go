@@ -79,8 +79,8 @@ func TestReleasedRuns(t *testing.T) {
 	}
 }
 
-// TestReleasedSoaks resumes the soaks of released versions, which are complete, so that their
-// records are read and summarized again. It also checks each of their runs.
+// TestReleasedSoaks checks each run in the soaks of released versions, summarizes the soaks, and
+// resumes them. They are complete, but one that has recorded its build starts again with ours.
 func TestReleasedSoaks(t *testing.T) {
 	for _, archive := range need.Released(t, "soak.tar.gz") {
 		store := need.Unpack(t, archive)
@@ -95,9 +95,12 @@ func TestReleasedSoaks(t *testing.T) {
 			}
 		}
 		want := fmt.Sprintf("%d of %d runs", record.Counts.Valid, len(record.Runs))
-		if code, out, errOut := e2e.Rift(t, "soak", "--resume", "--name", "soak", "--store", store); code != e2e.ExitValid || !strings.Contains(out, want) {
-			t.Errorf("resume %s: exit code %d, want %q in\n%s%s", archive, code, want, out, errOut)
+		e2e.ExpectIn(t, store, e2e.ExitValid, want, "report", "soak")
+		resume := []string{"soak", "--resume", "--name", "soak", "--store", "."}
+		if record.Build.Digest != "" {
+			resume, want = append(resume, "--runs", "1"), "the soak starts again"
 		}
+		e2e.ExpectIn(t, store, e2e.ExitValid, want, resume...)
 	}
 }
 
