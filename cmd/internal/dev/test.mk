@@ -7,12 +7,15 @@ FULL          = $(filter 1,$(RIFT_FULL))
 TEST_JOBS    ?= $(shell expr $(CORES) + $(if $(FULL),1,4))
 PARALLEL      = $(shell expr $(CORES) + $(if $(FULL),0,2))
 
+# Other packages keep all cores busy, so the compiler needs less CPU time with one thread and no garbage collection.
+LEAN_TOOLS   := '-toolexec=env GOMAXPROCS=1 GOGC=off GOMEMLIMIT=2GiB'
+
 # Packages whose tests take longest. They start first, so that none is left to run alone at the end.
 SLOW_TESTS := $(E2E)/... ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./internal/gitsync
 
 # Packages that `test` does not even link: those whose tests are all long, the tools that measure Rift itself, and the optional
 # features of the reference node, which is complete.
-ALL_LONG    := harness/internal/(docker|ssh)|cmd/internal/dev/(changes|protocols)
+ALL_LONG    := cmd/rift|harness/internal/(docker|ssh)|cmd/internal/dev/(changes|protocols)
 TOOLS       := cmd/internal/dev/(consensus|consensus/mutate|coverage|kubelab|machines|mutants|score|soakuntil|verdicts)
 NODE_EXTRAS := cmd/nodecmd|internal/gitsync.*|node/(client|lock|values|internal/(console|etcdapi|etcdsnap|gateway.*|lsm|scratch))
 LONG_ONLY   := ^rift/($(ALL_LONG)|$(TOOLS)|$(NODE_EXTRAS))$$
@@ -28,11 +31,11 @@ START_PROGRAMS := ^(harness/(sim|rifttest)|internal/(stores|search/commands))(/|
 WAZERO := github.com/tetratelabs/wazero
 test test-all: LINK = -X $(WAZERO)/internal/version.version=$$($(GO) list -m -f '{{.Version}}' $(WAZERO))
 test test-all: ENGINE = $$([ ! -f $(BIN)/engine/go.mod ] || echo -modfile=$(BIN)/engine/go.mod)
-test test-all: GO_TEST = $(GO) test -p $(TEST_JOBS) -parallel $(PARALLEL)
+test test-all: GO_TEST = $(GO) test $(LEAN_TOOLS) -p $(TEST_JOBS) -parallel $(PARALLEL)
 test test-all: export RIFT_SIM_QUICK := yes
 test test-all: TESTED = $(SLOW_TESTS) ./...
 test-all: export RIFT_FULL := 1
-race: GO_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -p $$(($(CORES) + 1))
+race: GO_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test $(LEAN_TOOLS) -race -p $$(($(CORES) + 1))
 race: TESTED = $(CONCURRENT) ./internal/base/bubble
 race: LONG_ONLY := ^rift/$(ALL_LONG)$$
 LEAVE_OUT = $(if $(FULL),,| grep -Ev '$(LONG_ONLY)')

@@ -129,6 +129,7 @@ func TestALongSoakKeepsASmallRecordAndEveryFinding(t *testing.T) {
 		}
 		return everyTenth(ctx, number)
 	}}, runs, trial.MaxJobs)
+	s.Record.Flags = map[string]string{"give-up": "15m"} // or each run would add up the costs of all others
 	r, counts := work(t, s), ledger.Counts{Valid: runs*0.9 - 1, Invalid: runs*0.1 + 1}
 	if files, _ := os.ReadDir(s.Dir); max(len(r.Runs), len(files)) > 1.3*ledger.RecentRuns {
 		t.Errorf("it lists %d runs, and has %d files", len(r.Runs), len(files))
