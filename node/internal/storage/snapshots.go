@@ -56,10 +56,27 @@ func (s durableSnapshots) Create(version raft.SnapshotVersion, index, term uint6
 	if err != nil {
 		return nil, err
 	}
-	if err := atomicfile.SyncDir(filepath.Join(s.dir, sink.ID()+Unfinished)); err != nil {
+	dir := filepath.Join(s.dir, sink.ID()+Unfinished)
+	if err := atomicfile.SyncDir(dir); err != nil {
 		return nil, errors.Join(err, sink.Cancel())
 	}
-	return sink, nil
+	return repeatableSink{sink, dir}, nil
+}
+
+// A repeatableSink accepts that its snapshot exists already. Raft names a snapshot by its term, its
+// index and the millisecond, so two quick requests can get the same name, and have the same state.
+type repeatableSink struct {
+	raft.SnapshotSink
+	dir string // where the snapshot is written
+}
+
+// Close finishes the snapshot, or drops it if an earlier one has its name.
+func (s repeatableSink) Close() error {
+	err := s.SnapshotSink.Close()
+	if rename, ok := errors.AsType[*os.LinkError](err); ok && errors.Is(rename, os.ErrExist) {
+		return os.RemoveAll(s.dir)
+	}
+	return err
 }
 
 // settle makes the names of all snapshots durable that are there. A process that was killed may not
