@@ -1,9 +1,12 @@
 package failures
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"rift/cmd/internal/e2e"
 	"rift/harness/need"
 	"rift/reports/store"
 )
@@ -12,7 +15,13 @@ import (
 func TestAListedFailureHasTheStoryOfItsRun(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	runs, err := store.Open(staleReadUnderFaults(t)).Runs()
+	// A story needs a fault at the time of the violation, so this one lasts for the whole run.
+	dir, plan := t.TempDir(), filepath.Join(t.TempDir(), "delay.plan")
+	if err := os.WriteFile(plan, []byte("at 0s delay all delay=20ms for 4s\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	e2e.Expect(t, e2e.ExitInvalid, "acknowledged", "sim", "--bug", "stale-read", "--seed", "2", "--time", "4s", "--plan", plan, "--store", dir)
+	runs, err := store.Open(dir).Runs()
 	if err != nil {
 		t.Fatal(err)
 	}
