@@ -3,10 +3,10 @@
 package lastwrite
 
 import (
-	"errors"
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"iter"
 	"slices"
 	"strings"

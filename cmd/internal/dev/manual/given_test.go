@@ -112,8 +112,6 @@ END`},
 		after: `for file in "$TMPDIR"/tmp.*/*/config.yaml; do docs/examples/network/network.sh "${file%/*}" down; done`,
 	},
 
-	"docs/internals/benchmarks.md": {programs: []string{"jq"}},
-
 	"docs/bugs/findings.md": {before: "make stores STORES='badger bbolt pebble'"},
 }
 
