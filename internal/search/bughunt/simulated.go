@@ -19,6 +19,7 @@ import (
 	"rift/internal/base/build"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
+	"rift/internal/search/soak/part"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
 )
@@ -43,7 +44,7 @@ type Hunt struct {
 	File      string        // records attempts, so that a hunt can resume; may be empty
 	Pool      *trial.Pool   // each of its jobs makes one attempt at a time
 	// Search returns the search for a bug with a schedule and some seeds, without its pool.
-	Search func(b harness.Bug, schedule string, seeds soak.Seeds) (*soak.Soak, error)
+	Search func(b harness.Bug, schedule string, seeds part.Seeds) (*soak.Soak, error)
 }
 
 // Attempt is the search for one bug from one starting seed. A hunt's file has one per line.
@@ -154,7 +155,7 @@ func (h *Hunt) attempt(ctx context.Context, c *Attempt) error {
 		return nil
 	}
 	b := h.Bugs[slices.IndexFunc(h.Bugs, func(b harness.Bug) bool { return b.Name == c.Bug })]
-	search, err := h.Search(b, c.Schedule, soak.Seeds{First: c.Start, Last: c.Start + h.Tries - 1})
+	search, err := h.Search(b, c.Schedule, part.Seeds{First: c.Start, Last: c.Start + h.Tries - 1})
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ type Subject struct {
 	record *ledger.Soak
 	part   part.Part
 	jobs   int
-	seeds  soak.Seeds // of a search
+	seeds  part.Seeds // of a search
 }
 
 // A Program is one of the programs of a command, and what the survey has found.
@@ -94,7 +94,7 @@ func (c *Subject) Begin(s *soak.Soak) (plan soak.Plan, err error) {
 	}
 	if r.IsSearch() {
 		plan.First = nil // each number stands for a seed
-		c.seeds, err = soak.ParseSeeds(r.Seeds)
+		c.seeds, err = part.ParseSeeds(r.Seeds)
 	} else if c.States != nil {
 		// A known finding must not hide the states that only look like it.
 		c.States.Part, c.States.TryAll, plan.Required = s.Part, len(r.Listed) > 0, append(plan.Required, c.States.classes()...)

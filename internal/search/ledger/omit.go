@@ -10,7 +10,7 @@ import (
 )
 
 // RecentRuns is how many of its latest runs a record always lists.
-const RecentRuns = 1000
+const RecentRuns = 300
 
 // Omitted sums up the runs that only the ledger lists, so that a record stays small.
 type Omitted struct {

@@ -87,7 +87,7 @@ func (s *Soak) nextRun() (job, error) {
 	}
 	t.Test, t.Repeat = run.Test, trial.Repeat{Always: search && run.Test.Seed%repeatEvery == 1 && (!run.Screen || number <= repeatEvery), IfNew: true, Seen: s.symptoms, Later: run.RepeatsLater}
 	if t.Screen = run.Screen && !s.Limits.KeepValid; !search && s.Record.Flags["give-up"] == "" {
-		t.UsualWork = usualCost(lists.Filter(s.Record.Runs, ledger.Checked))
+		t.UsualWork = usualCost(s.Record.Runs, ledger.Checked)
 	}
 	entry := run.Entry(number)
 	entry.Command, entry.Started, entry.Build = run.Command(inputs), time.Now(), s.Record.Build.Digest

@@ -17,7 +17,7 @@ func schedule(sources []Source, runs []ledger.Run) Source {
 		return from
 	}
 	runs = runs[max(0, len(runs)-max(leastRecent, recentPerSource*len(sources))):]
-	costs, usual := make(map[string]time.Duration), usualCost(runs)
+	costs, usual := make(map[string]time.Duration), usualCost(runs, ledger.Run.Ended)
 	for _, r := range runs {
 		cost := cmp.Or(time.Duration(r.Cost), usual)
 		if r.Ended() && r.Outcome != ledger.OutcomeValid { // further runs would probably show the same
@@ -35,13 +35,15 @@ func schedule(sources []Source, runs []ledger.Run) Source {
 	return slices.MinFunc(sources, func(a, b Source) int { return cmp.Compare(perShare(a), perShare(b)) })
 }
 
-// usualCost returns the mean cost of those runs that have ended, and of one that took a second.
-func usualCost(runs []ledger.Run) time.Duration {
-	total, ended := time.Second, lists.Filter(runs, ledger.Run.Ended)
-	for _, r := range ended {
-		total += time.Duration(r.Cost)
+// usualCost returns the mean cost of those runs that count, and of one that took a second.
+func usualCost(runs []ledger.Run, counts func(ledger.Run) bool) time.Duration {
+	total, n := time.Second, 1
+	for _, r := range runs {
+		if counts(r) {
+			total, n = total+time.Duration(r.Cost), n+1
+		}
 	}
-	return total / time.Duration(len(ended)+1)
+	return total / time.Duration(n)
 }
 
 func isUrgent(s Source) bool { return s.Urgent }

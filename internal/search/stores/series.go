@@ -6,7 +6,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/search/ledger"
-	"rift/internal/search/soak"
+	"rift/internal/search/soak/part"
 	"rift/internal/search/stores/pick"
 	"rift/internal/search/trial/runspec"
 )
@@ -15,7 +15,7 @@ import (
 type Series struct {
 	pick.Series
 	// Seeds, if not nil, holds the seeds of a search. Otherwise they follow from the soak's seed.
-	Seeds *soak.Seeds
+	Seeds *part.Seeds
 	// OnlyStates means that a soak tries only crash states, and ends when it has tried them all.
 	OnlyStates bool
 	// LacksDisk means that real nodes have no lossy disk, although the user has not ruled that out.

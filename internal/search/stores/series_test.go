@@ -11,6 +11,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
+	"rift/internal/search/soak/part"
 	"rift/internal/search/stores/pick"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
@@ -26,7 +27,7 @@ func newSeries(workloads []string) Series {
 }
 
 func TestASeedOfASearchDoesNotDependOnItsRange(t *testing.T) {
-	command := func(seeds soak.Seeds, n int) string {
+	command := func(seeds part.Seeds, n int) string {
 		s := newSeries([]string{"set", "register", "bank"})
 		s.Seeds, s.Options.Swarm, s.Options.Seed = &seeds, true, seeds.First
 		run, err := s.Run(n)
@@ -35,7 +36,7 @@ func TestASeedOfASearchDoesNotDependOnItsRange(t *testing.T) {
 		}
 		return run.Command("")
 	}
-	if alone, later := command(soak.Seeds{First: 7, Last: 7}, 1), command(soak.Seeds{First: -2, Last: 100}, 10); alone != later || !strings.HasSuffix(alone, "--seed 7") {
+	if alone, later := command(part.Seeds{First: 7, Last: 7}, 1), command(part.Seeds{First: -2, Last: 100}, 10); alone != later || !strings.HasSuffix(alone, "--seed 7") {
 		t.Errorf("seed 7 is\n%s\nand in a wider range\n%s", alone, later)
 	}
 }

@@ -96,7 +96,8 @@ func (s summary) trend() []string {
 	if len(s.Behaviours) == 0 || len(counts) == 0 {
 		return nil
 	}
-	recent := counts[len(counts)-max(1, len(counts)/4):]
+	// Of the older runs, the record lists mainly those that have shown something new.
+	recent := counts[len(counts)-min(max(1, len(counts)/4), ledger.RecentRuns):]
 	fruitful := len(slices.DeleteFunc(slices.Clone(recent), func(n int) bool { return n == 0 }))
 	line := fmt.Sprintf("The store showed %s (kinds of log line, error, role change and crash point).", plural.Count(len(s.Behaviours), "behaviour"))
 	trend := fmt.Sprintf("%d of the last %d runs showed a new one", fruitful, len(recent))

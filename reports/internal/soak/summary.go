@@ -2,52 +2,21 @@
 package soak
 
 import (
-	"bytes"
 	"fmt"
-	"io"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/prose"
 	"rift/internal/search/ledger"
 	"rift/reports/internal/render"
 )
 
-// The summaries in a soak's directory.
-const (
-	HTMLFile     = "soak.html"
-	junitFile    = "soak.xml"
-	markdownFile = "soak.md"
-)
-
 // A summary is a soak's record, with the methods that describe it in any format.
 type summary struct{ *ledger.Soak }
-
-// Write saves a soak's record and its summaries in dir. The record comes first, since the summaries
-// can be regenerated from it.
-func Write(dir string, s *ledger.Soak) error {
-	if err := history.WriteJSON(filepath.Join(dir, ledger.File), s); err != nil {
-		return err
-	}
-	for name, write := range map[string]func(io.Writer, *ledger.Soak) error{
-		HTMLFile: WriteHTML, junitFile: WriteJUnit, markdownFile: WriteMarkdown,
-	} {
-		var b bytes.Buffer
-		if err := write(&b, s); err != nil {
-			return fmt.Errorf("write %s: %w", name, err)
-		}
-		if err := history.WriteFile(filepath.Join(dir, name), b.Bytes()); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 // facts returns the soak's settings and progress.
 func (s summary) facts() []render.Fact {

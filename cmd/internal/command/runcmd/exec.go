@@ -22,6 +22,7 @@ import (
 	"rift/internal/search/commands"
 	"rift/internal/search/ledger"
 	"rift/internal/search/soak"
+	"rift/internal/search/soak/part"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
 	"rift/internal/search/trial/suite"
@@ -156,7 +157,7 @@ func parseDelays(text string) (*history.Delays, error) {
 
 // searchCommand runs a command with a range of seeds.
 func (a app) searchCommand(c *cobra.Command, o *simFlags, cmd suite.Command, options runspec.Options) error {
-	seeds, err := soak.ParseSeeds(o.search.seeds)
+	seeds, err := part.ParseSeeds(o.search.seeds)
 	if err != nil {
 		return usage.Errorf("--seeds: %w", err)
 	}

@@ -101,7 +101,7 @@ var workloadFlags = []string{"workload", "nemesis", "plan", "bug", "ops", "consi
 
 // newSearch returns the search that the flags describe. spec is their test.
 func (a app) newSearch(c *cobra.Command, o *simFlags, spec runspec.Spec) (*soak.Soak, error) {
-	seeds, err := soak.ParseSeeds(o.search.seeds)
+	seeds, err := part.ParseSeeds(o.search.seeds)
 	p := o.search.part
 	switch {
 	case err != nil:

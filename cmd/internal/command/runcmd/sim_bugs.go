@@ -14,6 +14,7 @@ import (
 	"rift/internal/base/cli/usage"
 	"rift/internal/search/bughunt"
 	"rift/internal/search/soak"
+	"rift/internal/search/soak/part"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runspec"
 )
@@ -116,7 +117,7 @@ func (a app) simBugs(ctx context.Context, o simBugsFlags) error {
 	defer pool.Close()
 	hunt := bughunt.Hunt{
 		Bugs: bugs, Schedules: o.schedules, Starts: o.starts, Tries: o.bound, Length: o.time, File: o.results, Pool: pool,
-		Search: func(b harness.Bug, schedule string, seeds soak.Seeds) (*soak.Soak, error) {
+		Search: func(b harness.Bug, schedule string, seeds part.Seeds) (*soak.Soak, error) {
 			return a.searchFor(o, b, schedule, seeds)
 		},
 	}
@@ -134,7 +135,7 @@ func (a app) simBugs(ctx context.Context, o simBugsFlags) error {
 }
 
 // searchFor returns the search for a planted bug, as changed by the flags for rift sim.
-func (a app) searchFor(hunt simBugsFlags, b harness.Bug, schedule string, seeds soak.Seeds) (*soak.Soak, error) {
+func (a app) searchFor(hunt simBugsFlags, b harness.Bug, schedule string, seeds part.Seeds) (*soak.Soak, error) {
 	c, o := &cobra.Command{}, new(simFlags)
 	o.add(c)
 	t := &o.test

@@ -14,7 +14,6 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/search/ledger"
-	"rift/internal/search/soak"
 	"rift/internal/search/soak/part"
 )
 
@@ -25,7 +24,7 @@ const journalFile = "search.jsonl"
 type journalHeader struct {
 	Version  int
 	Name     string
-	Seeds    soak.Seeds
+	Seeds    part.Seeds
 	Part     part.Part
 	Settings part.Settings
 }
@@ -85,7 +84,7 @@ func (h journalHeader) record() *ledger.Soak {
 	return s
 }
 
-func (e journalEntry) run(seeds soak.Seeds) ledger.Run {
+func (e journalEntry) run(seeds part.Seeds) ledger.Run {
 	r := ledger.Run{
 		Number: int(e.Seed-seeds.First) + 1, Seed: e.Seed, Outcome: ledger.OutcomeUnknown, Reason: e.Reason, Dir: e.Dir, Command: e.Command,
 		Took: history.Duration(e.Wall), Length: history.Duration(e.Virtual),

@@ -16,7 +16,6 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/usage"
 	"rift/internal/search/ledger/finding"
-	"rift/internal/search/soak"
 	"rift/internal/search/soak/part"
 	"rift/reports"
 	"rift/reports/store"
@@ -60,7 +59,7 @@ type searched struct {
 
 // write writes the part as earlier releases did, with a last line that a crash has cut off.
 func (s searched) write() {
-	h := journalHeader{Version: 1, Name: cmp.Or(s.name, "n"), Seeds: soak.Seeds{First: 1, Last: s.last}, Settings: part.Settings{"--seeds": fmt.Sprint(s.last)}}
+	h := journalHeader{Version: 1, Name: cmp.Or(s.name, "n"), Seeds: part.Seeds{First: 1, Last: s.last}, Settings: part.Settings{"--seeds": fmt.Sprint(s.last)}}
 	must(0, h.Part.Set(s.part))
 	dir, text := filepath.Join(h.Part.Store(cmp.Or(s.dir, "parts")), h.Name), string(must(json.Marshal(h)))+"\n"
 	for n := range h.Part.Share(h.Seeds.Len()) {

@@ -1,4 +1,4 @@
-package soak
+package part
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Seeds is a range of seeds, both ends included.
+// Seeds is the range of seeds that the parts of a search divide, both ends included.
 type Seeds struct{ First, Last int64 }
 
 // ParseSeeds reads a range such as 7 or 1..100.
