@@ -39,8 +39,8 @@ const (
 
 // Admin reports whether a kind is an admin operation.
 func Admin(kind string) bool {
-	k, err := Find(kind)
-	return err == nil && slices.Contains(k.Effects, history.EffectAdmin)
+	k := lookUp(kind)
+	return k != nil && slices.Contains(k.Effects, history.EffectAdmin)
 }
 
 // SplitAdmin separates the admin operations from the other choices.

@@ -29,6 +29,7 @@ import (
 	"slices"
 
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/nemesis/internal/clocks"
 	"rift/nemesis/internal/disks"
 	"rift/nemesis/internal/members"
@@ -88,19 +89,23 @@ func named(name string) func(Kind) bool {
 
 // Find returns the kind with the given name, or an [UnknownError].
 func Find(name string) (Kind, error) {
-	for i := range Kinds { // most calls end here, without the copy that AllKinds makes
-		if Kinds[i].Name == name {
-			return Kinds[i], nil
+	if k := lookUp(name); k != nil {
+		return *k, nil
+	}
+	return Kind{}, UnknownError{Field: "fault", Given: name, Allowed: lists.Map(AllKinds(), func(k Kind) string { return k.Name })}
+}
+
+// lookUp returns the kind with the given name, or nil. It copies none, since kinds are large and
+// planning a run looks up thousands.
+func lookUp(name string) *Kind {
+	for _, kinds := range kindLists() {
+		for i := range kinds {
+			if kinds[i].Name == name {
+				return &kinds[i]
+			}
 		}
 	}
-	var names []string
-	for _, k := range AllKinds() {
-		if k.Name == name {
-			return k, nil
-		}
-		names = append(names, k.Name)
-	}
-	return Kind{}, UnknownError{Field: "fault", Given: name, Allowed: names}
+	return nil
 }
 
 // Harmless returns the names of the kinds that damage no data, and whose effects end with the heal.
@@ -137,8 +142,10 @@ var SimulatedKinds = asBases([]Kind{processes.HoldThread})
 
 // AllKinds returns [Kinds], the faults that [Learn] has added, [SimulatedKinds], [ObjectKinds] and
 // [KubernetesKinds].
-func AllKinds() []Kind {
-	return slices.Concat(Kinds, learnedKinds(), SimulatedKinds, ObjectKinds, KubernetesKinds)
+func AllKinds() []Kind { return slices.Concat(kindLists()...) }
+
+func kindLists() [][]Kind {
+	return [][]Kind{Kinds, learnedKinds(), SimulatedKinds, ObjectKinds, KubernetesKinds}
 }
 
 // Types for [KubernetesKinds].

@@ -237,7 +237,10 @@ func Kinds() (names []string) {
 
 // Check returns an error if a kind of fault, or a choice of --nemesis, cannot be simulated.
 func Check(kind string) error {
-	if k, _ := nemesis.Find(kind); k.Simulated || nemesis.Composite(kind) {
+	if nemesis.Composite(kind) {
+		return nil
+	}
+	if k, _ := nemesis.Find(kind); k.Simulated {
 		return nil
 	}
 	return fmt.Errorf("fault %s cannot be simulated; use `rift run` for it", kind)

@@ -5,6 +5,7 @@ package faultclass
 import (
 	"cmp"
 	"encoding/json"
+	"math/bits"
 	"slices"
 	"strings"
 
@@ -80,7 +81,14 @@ var OfFiles = SetOf(Power, DiskErrors, Damage)
 func (s Set) Has(c Class) bool { return s&SetOf(c) != 0 }
 
 // List returns the classes in the set, the mildest first.
-func (s Set) List() []Class { return lists.Filter(Single, s.Has) }
+func (s Set) List() (list []Class) {
+	for i, c := range Single {
+		if s&(1<<i) != 0 {
+			list = append(list, c)
+		}
+	}
+	return list
+}
 
 // Class returns the one class that stands for the set. What a fault does to stored data shows
 // only after a crash, and a failed sync only after a power failure, so those are no mix.
@@ -91,11 +99,11 @@ func (s Set) Class() Class {
 	if s.Has(DiskErrors) {
 		s &^= SetOf(Power)
 	}
-	switch list := s.List(); len(list) {
+	switch bits.OnesCount8(uint8(s)) {
 	case 0:
 		return None
 	case 1:
-		return list[0]
+		return Single[bits.TrailingZeros8(uint8(s))]
 	}
 	return Mixed
 }
