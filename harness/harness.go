@@ -3,19 +3,19 @@ package harness
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"reflect"
 	"time"
 
 	"rift/harness/history"
+	"rift/harness/internal/ops"
 	"rift/nemesis"
 )
 
 // ErrDidNotHappen marks an error as a definite failure: the operation had no effect, and never
 // will. A client must wrap it only where the system guarantees that. Every other error leaves the
 // outcome unknown.
-var ErrDidNotHappen = errors.New("did not happen")
+var ErrDidNotHappen = ops.ErrDidNotHappen
 
 // Client is one worker's connection to one node. It is used by one goroutine at a time.
 //

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"sync"
 
-	"rift/harness"
+	"rift/harness/internal/ops"
 )
 
 // attempts is an HTTP transport that knows whether any part of a request was sent. After a timeout,
@@ -58,7 +58,7 @@ func (t *trip) use(w *wire) {
 }
 
 // Transport returns a transport with one connection at a time to each address, which it opens with
-// the dialer. It uses config for HTTPS. An error of a request wraps harness.ErrDidNotHappen if no
+// the dialer. It uses config for HTTPS. An error of a request wraps ops.ErrDidNotHappen if no
 // part of it was sent.
 func Transport(dialer *net.Dialer, config *tls.Config) http.RoundTripper {
 	dial := func(ctx context.Context, _, address string) (net.Conn, error) {
@@ -77,7 +77,7 @@ func Transport(dialer *net.Dialer, config *tls.Config) http.RoundTripper {
 	return attempts{&http.Transport{DialContext: dial, DialTLSContext: dial, MaxConnsPerHost: 1, DisableCompression: true}}
 }
 
-// RoundTrip sends a request at most once. An error wraps harness.ErrDidNotHappen if no part of the
+// RoundTrip sends a request at most once. An error wraps ops.ErrDidNotHappen if no part of the
 // request was sent, or will be.
 func (a attempts) RoundTrip(req *http.Request) (*http.Response, error) {
 	t := &trip{ctx: req.Context()}
@@ -89,9 +89,9 @@ func (a attempts) RoundTrip(req *http.Request) (*http.Response, error) {
 	case err == nil || t.sent():
 		return response, err
 	case errors.As(err, new(connectError)):
-		return nil, fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
+		return nil, fmt.Errorf("%w (%w)", err, ops.ErrDidNotHappen)
 	}
-	return nil, fmt.Errorf("nothing was sent: %w (%w)", err, harness.ErrDidNotHappen)
+	return nil, fmt.Errorf("nothing was sent: %w (%w)", err, ops.ErrDidNotHappen)
 }
 
 // wire is a connection that knows whether any part of a request was written to it.

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"rift/harness"
+	"rift/harness/internal/host"
 	"rift/internal/history/exchange"
 )
 
@@ -27,7 +27,7 @@ type Request struct {
 }
 
 // Connect returns a connection to a node's port. The first request opens it.
-func Connect(n harness.Node, port uint16) Connection {
+func Connect(n host.Node, port uint16) Connection {
 	return Connection{
 		Base: "http://" + net.JoinHostPort(n.IP.String(), fmt.Sprint(port)),
 		HTTP: &http.Client{Transport: Transport(Dialer(n), nil)},
@@ -41,7 +41,7 @@ func (c Connection) Close() error {
 }
 
 // Send sends one request, and returns the response whatever its status. An error wraps
-// harness.ErrDidNotHappen if the request was not sent.
+// ops.ErrDidNotHappen if the request was not sent.
 func (c Connection) Send(ctx context.Context, r Request) (status int, answer []byte, err error) {
 	got, err := c.start(ctx, r)
 	if err != nil {
@@ -71,7 +71,7 @@ func (c Connection) start(ctx context.Context, r Request) (*http.Response, error
 }
 
 // Metrics asks a node for its metrics at the standard path.
-func Metrics(ctx context.Context, n harness.Node, port uint16) ([]byte, error) {
+func Metrics(ctx context.Context, n host.Node, port uint16) ([]byte, error) {
 	c := Connect(n, port)
 	defer c.Close()
 	status, text, err := c.Send(ctx, Request{Method: http.MethodGet, Path: "/metrics"})

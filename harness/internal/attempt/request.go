@@ -11,14 +11,15 @@ import (
 	"net/http"
 	"net/url"
 
-	"rift/harness"
+	"rift/harness/internal/host"
+	"rift/harness/internal/ops"
 )
 
 // MaxAnswer is the maximum length of a response, in bytes.
 const MaxAnswer = 64 << 20
 
 // Dialer returns a dialer that uses this machine's address in the nodes' network.
-func Dialer(n harness.Node) *net.Dialer {
+func Dialer(n host.Node) *net.Dialer {
 	d := &net.Dialer{}
 	if n.From.IsValid() {
 		d.LocalAddr = &net.TCPAddr{IP: n.From.AsSlice()}
@@ -42,7 +43,7 @@ func Do(ctx context.Context, client *http.Client, to *url.URL, r Request) (*http
 func send(ctx context.Context, client *http.Client, to string, r Request) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, r.Method, to, bytes.NewReader(r.Body))
 	if err != nil {
-		return nil, fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
+		return nil, fmt.Errorf("%w (%w)", err, ops.ErrDidNotHappen)
 	}
 	req.Header, req.Host = r.Header, cmp.Or(r.Header.Get("Host"), req.Host)
 	req.GetBody = nil // so that the client never sends a body twice

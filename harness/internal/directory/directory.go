@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"rift/harness"
+	"rift/harness/internal/host"
 )
 
 // Entry is a node and its aliases.
 type Entry struct {
-	harness.Node
+	host.Node
 	Aliases []string
 }
 
@@ -22,19 +22,19 @@ type Directory []Entry
 
 // Find returns the node that ref names: by a name or an IP address, which may have a port or be
 // part of a URL. It returns false if no node has the name, or several do.
-func (d Directory) Find(ref string) (harness.Node, bool) {
-	host := hostOf(ref)
-	ip, err := netip.ParseAddr(host)
+func (d Directory) Find(ref string) (host.Node, bool) {
+	address := hostOf(ref)
+	ip, err := netip.ParseAddr(address)
 	if err == nil {
 		return d.only(func(e Entry) bool { return e.IP == ip.Unmap() })
 	}
-	short, _, _ := strings.Cut(host, ".") // a name server may add its domain
-	for _, name := range []string{host, short} {
+	short, _, _ := strings.Cut(address, ".") // a name server may add its domain
+	for _, name := range []string{address, short} {
 		if n, ok := d.only(func(e Entry) bool { return e.Name == name || slices.Contains(e.Aliases, name) }); ok {
 			return n, true
 		}
 	}
-	return harness.Node{}, false
+	return host.Node{}, false
 }
 
 // Name returns the name of the node that ref names, or ref itself if there is none.
@@ -45,10 +45,10 @@ func (d Directory) Name(ref string) string {
 	return ref
 }
 
-func (d Directory) only(match func(Entry) bool) (harness.Node, bool) {
+func (d Directory) only(match func(Entry) bool) (host.Node, bool) {
 	i := slices.IndexFunc(d, match)
 	if i < 0 || slices.ContainsFunc(d[i+1:], match) {
-		return harness.Node{}, false
+		return host.Node{}, false
 	}
 	return d[i].Node, true
 }
@@ -59,8 +59,8 @@ func hostOf(ref string) string {
 		ref, _, _ = strings.Cut(rest, "/")
 	}
 	ref = ref[strings.LastIndexByte(ref, '@')+1:]
-	if host, _, err := net.SplitHostPort(ref); err == nil {
-		return host
+	if name, _, err := net.SplitHostPort(ref); err == nil {
+		return name
 	}
 	return ref
 }

@@ -4,13 +4,13 @@ import (
 	"net/netip"
 	"testing"
 
-	"rift/harness"
+	"rift/harness/internal/host"
 )
 
 func TestName(t *testing.T) {
 	d := Directory{
-		{harness.Node{Name: "n1", IP: netip.MustParseAddr("10.0.0.2")}, []string{"primary", "db"}},
-		{harness.Node{Name: "n2", IP: netip.MustParseAddr("10.0.0.3")}, []string{"db"}},
+		{host.Node{Name: "n1", IP: netip.MustParseAddr("10.0.0.2")}, []string{"primary", "db"}},
+		{host.Node{Name: "n2", IP: netip.MustParseAddr("10.0.0.3")}, []string{"db"}},
 	}
 	for ref, want := range map[string]string{
 		"n2": "n2", "10.0.0.3": "n2", "10.0.0.3:80": "n2", "https://10.0.0.3:80/kv": "n2", "rabbit@10.0.0.3": "n2",

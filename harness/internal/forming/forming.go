@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/host"
 	"rift/internal/base/sched"
 )
 
@@ -29,16 +29,16 @@ func Wait(ctx context.Context, missing func(ctx context.Context) string) error {
 
 // Probe asks the nodes of a system that has a leader.
 type Probe struct {
-	View func(ctx context.Context, n harness.Node) (history.View, error)
+	View func(ctx context.Context, n host.Node) (history.View, error)
 	// Serves returns nil if a node answers a linearizable read.
-	Serves func(ctx context.Context, n harness.Node) error
+	Serves func(ctx context.Context, n host.Node) error
 	// Unnamed allows nodes that name no leader. If there is any, it is enough that all serve.
 	Unnamed bool
 }
 
 // Missing returns why the nodes are not a working cluster yet, or "" if they are. All nodes must
 // know the same leader, have a vote, and answer linearizable reads.
-func (p Probe) Missing(ctx context.Context, all []harness.Node) string {
+func (p Probe) Missing(ctx context.Context, all []host.Node) string {
 	leader, lacking, unnamed := "", "", false
 	for _, n := range all {
 		ctx, cancel := sched.WithTimeout(ctx, time.Second)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/host"
 )
 
 // played is a cluster whose nodes believe and do what is written here.
@@ -16,7 +16,7 @@ type played struct {
 	mute  string                  // it answers no read
 }
 
-func (p played) View(_ context.Context, n harness.Node) (history.View, error) {
+func (p played) View(_ context.Context, n host.Node) (history.View, error) {
 	v, ok := p.views[n.Name]
 	if !ok {
 		return v, errors.New("down")
@@ -24,7 +24,7 @@ func (p played) View(_ context.Context, n harness.Node) (history.View, error) {
 	return v, nil
 }
 
-func (p played) serves(_ context.Context, n harness.Node) error {
+func (p played) serves(_ context.Context, n host.Node) error {
 	if n.Name == p.mute {
 		return errors.New("mute")
 	}
@@ -34,7 +34,7 @@ func (p played) serves(_ context.Context, n harness.Node) error {
 func TestAClusterIsFormedWhenAllNodesAgreeAndServe(t *testing.T) {
 	both := []string{"n1", "n2"}
 	follows := func(leader string) history.View { return history.View{Leader: leader, Voters: both} }
-	all := []harness.Node{{Name: "n1"}, {Name: "n2"}}
+	all := []host.Node{{Name: "n1"}, {Name: "n2"}}
 	for _, tc := range []struct {
 		name    string
 		cluster played
@@ -76,7 +76,7 @@ func TestFollowersNeedNotNameTheirLeader(t *testing.T) {
 		"n2 is not serving: mute":  {views: map[string]history.View{"n1": alone, "n2": {}}, mute: "n2"},
 		"n1 reports 1 of 2 voters": {views: map[string]history.View{"n1": alone, "n2": alone}},
 	} {
-		if got := (Probe{c.View, c.serves, true}).Missing(t.Context(), []harness.Node{{Name: "n1"}, {Name: "n2"}}); got != missing {
+		if got := (Probe{c.View, c.serves, true}).Missing(t.Context(), []host.Node{{Name: "n1"}, {Name: "n2"}}); got != missing {
 			t.Errorf("got %q, want %q", got, missing)
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"rift/harness"
 	"rift/harness/internal/attempt"
+	"rift/harness/internal/ops"
 )
 
 // canned gives one response to every request.
@@ -36,7 +36,7 @@ func TestOnlyErrorsThatNoFaultCausesAreWrong(t *testing.T) {
 		c := New(&tt.canned, 1, "root")
 		c.prepare = c.prepare[1:] // the next is a write
 		result, err := c.Step(t.Context(), 1)
-		if (result.Wrong != nil) != tt.wrong || (err == nil) != tt.wrong || errors.Is(err, harness.ErrDidNotHappen) != tt.definite {
+		if (result.Wrong != nil) != tt.wrong || (err == nil) != tt.wrong || errors.Is(err, ops.ErrDidNotHappen) != tt.definite {
 			t.Errorf("%s: got %+v, %v", name, result, err)
 		}
 	}

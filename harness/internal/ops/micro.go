@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"rift/harness"
 	"rift/harness/history"
 )
 
@@ -64,11 +63,11 @@ func Apply(ops []Micro, state map[string]json.RawMessage) (writes map[string]jso
 			var list []json.RawMessage
 			if found {
 				if err := json.Unmarshal(value, &list); err != nil {
-					return nil, fmt.Errorf("append: the stored value %.60q is not a list (%w)", value, harness.ErrDidNotHappen)
+					return nil, fmt.Errorf("append: the stored value %.60q is not a list (%w)", value, ErrDidNotHappen)
 				}
 			}
 			if value, err = json.Marshal(append(list, o[2])); err != nil {
-				return nil, fmt.Errorf("append: %w (%w)", err, harness.ErrDidNotHappen)
+				return nil, fmt.Errorf("append: %w (%w)", err, ErrDidNotHappen)
 			}
 		}
 		state[key], writes[key] = value, value

@@ -10,9 +10,11 @@ import (
 	"strconv"
 	"strings"
 
-	"rift/harness"
 	"rift/harness/history"
 )
+
+// ErrDidNotHappen marks a definite failure. Package harness exports and documents it.
+var ErrDidNotHappen = errors.New("did not happen")
 
 // Prefixes of the keys of objects.
 const (
@@ -46,20 +48,20 @@ func AsJSON(value string) json.RawMessage {
 
 // Unusable returns the error for an operation whose value has the wrong format.
 func Unusable(op history.Op, wanted string) error {
-	return fmt.Errorf("%s: invalid value %s: must be %s (%w)", op.F, op.Value, wanted, harness.ErrDidNotHappen)
+	return fmt.Errorf("%s: invalid value %s: must be %s (%w)", op.F, op.Value, wanted, ErrDidNotHappen)
 }
 
 // ChangedNothing marks err as a definite failure: the operation had no effect.
 func ChangedNothing(err error) error {
-	if err == nil || errors.Is(err, harness.ErrDidNotHappen) {
+	if err == nil || errors.Is(err, ErrDidNotHappen) {
 		return err
 	}
-	return fmt.Errorf("%w (%w)", err, harness.ErrDidNotHappen)
+	return fmt.Errorf("%w (%w)", err, ErrDidNotHappen)
 }
 
 // WithoutOutcome returns an error's message without the mark of [ChangedNothing].
 func WithoutOutcome(err error) string {
-	return strings.ReplaceAll(err.Error(), " ("+harness.ErrDidNotHappen.Error()+")", "")
+	return strings.ReplaceAll(err.Error(), " ("+ErrDidNotHappen.Error()+")", "")
 }
 
 // Unconfirmed is the error of an operation that a node has executed, but not confirmed. Its outcome
@@ -127,7 +129,7 @@ func Back(op history.Op, newest uint64) (uint64, error) {
 	case err != nil:
 		return 0, Unusable(op, "a number of revisions")
 	case newest == 0:
-		return 0, fmt.Errorf("%s: this client knows no revision yet (%w)", op.F, harness.ErrDidNotHappen)
+		return 0, fmt.Errorf("%s: this client knows no revision yet (%w)", op.F, ErrDidNotHappen)
 	}
 	return newest - min(n, newest-1), nil
 }
@@ -135,7 +137,7 @@ func Back(op history.Op, newest uint64) (uint64, error) {
 // Argument decodes the argument of an operation.
 func Argument[T any](op history.Op) (argument T, err error) {
 	if err := json.Unmarshal(op.Value, &argument); err != nil {
-		return argument, fmt.Errorf("%s: invalid value %.200s: %w (%w)", op.F, op.Value, err, harness.ErrDidNotHappen)
+		return argument, fmt.Errorf("%s: invalid value %.200s: %w (%w)", op.F, op.Value, err, ErrDidNotHappen)
 	}
 	return argument, nil
 }

@@ -82,7 +82,7 @@ func (c *Conn) connect(ctx context.Context) (err error) {
 const prefixSize = 5
 
 // Call sends one message to the method with a path, and reads the only response into out. The error
-// is a [*Status] if the server has returned it, and wraps harness.ErrDidNotHappen if nothing was
+// is a [*Status] if the server has returned it, and wraps ops.ErrDidNotHappen if nothing was
 // sent.
 func (c *Conn) Call(ctx context.Context, path string, metadata http.Header, in, out proto.Message) error {
 	body, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(make([]byte, prefixSize), in)

@@ -183,7 +183,7 @@ func (a app) printOutcome(judged judge.Outcome, path string, asJSON bool) error 
 	if !asJSON {
 		return judged.Print(a.Out)
 	}
-	out := json.NewEncoder(&escaper{w: terminal.Unfolded(a.Out)})
+	out := json.NewEncoder(terminal.EscapeControls(terminal.Unfolded(a.Out)))
 	out.SetIndent("", "  ")
 	return out.Encode(struct {
 		Judged string `json:"judged"` // the directory or file that was checked

@@ -8,6 +8,7 @@ import (
 
 	"rift/cmd/internal/check/historyfile"
 	"rift/harness/history"
+	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
 )
 
@@ -61,7 +62,7 @@ func (a app) convert(s historyfile.Source, to, path string) error {
 	}
 	fmt.Fprintf(a.Err, "%d events written\n", events)
 	if s := damage.String(); s != "" {
-		fmt.Fprintln(&escaper{w: a.Err}, "rift:", s)
+		fmt.Fprintln(terminal.EscapeControls(a.Err), "rift:", s)
 	}
 	return nil
 }

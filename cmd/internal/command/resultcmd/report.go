@@ -15,6 +15,7 @@ import (
 	"rift/cmd/internal/command"
 	"rift/harness/history"
 	"rift/internal/base/cli/shell"
+	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
 	"rift/internal/search/trial/runspec"
 	"rift/reports"
@@ -163,4 +164,12 @@ func drawPorcupine(ctx context.Context, w io.Writer, run *history.Run) error {
 		}
 	}
 	return usage.Errorf("--format porcupine needs a workload that is checked for linearizability, and %s is not", workload.Name)
+}
+
+// escaped returns w with control characters escaped if path is empty, which means standard output.
+func escaped(w io.Writer, path string) io.Writer {
+	if path != "" {
+		return w
+	}
+	return terminal.EscapeControls(w)
 }

@@ -11,7 +11,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
 
-	"rift/harness"
+	"rift/harness/internal/ops"
 )
 
 // written returns a client that has put a=1 at revision 5 and a=2 at revision 9, and has compacted
@@ -77,7 +77,7 @@ func TestOnlyAReadFailsForCertain(t *testing.T) {
 	})
 	for seed := range uint64(30) {
 		result, err := c.Step(t.Context(), seed)
-		if err == nil || errors.Is(err, harness.ErrDidNotHappen) != strings.HasPrefix(result.Request, "/v3/kv/range") {
+		if err == nil || errors.Is(err, ops.ErrDidNotHappen) != strings.HasPrefix(result.Request, "/v3/kv/range") {
 			t.Errorf("%s: %v", result.Request, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package reprocmd
+package riftcmd
 
 import (
 	"io"
@@ -58,8 +58,8 @@ func TestARunFromElsewhereNeedsConsent(t *testing.T) {
 		"only Rift's program": {cluster: "local", permitted: true},
 	} {
 		var printed strings.Builder
-		a := app{&command.App{Args: []string{"replay", "dir"}, Err: &printed}}
-		err := a.consent(t.Context(), &history.Run{Dir: "dir", Test: history.Test{Cluster: c.cluster}}, c.spec, c.own, c.user)
+		a := &command.App{Args: []string{"replay", "dir"}, Err: &printed}
+		err := a.Consent(t.Context(), &history.Run{Dir: "dir", Test: history.Test{Cluster: c.cluster}}, c.spec, c.own, c.user)
 		if (err == nil) != c.permitted || err != nil && !strings.HasSuffix(err.Error(), "replay dir --trust") {
 			t.Errorf("%s: %v", name, err)
 		}

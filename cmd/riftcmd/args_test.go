@@ -1,4 +1,4 @@
-package command
+package riftcmd
 
 import (
 	"io"
@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"rift/cmd/internal/command"
 )
 
 func TestASystemThatIsNotInstalledComesFromItsPackage(t *testing.T) {
@@ -27,7 +29,7 @@ func TestASystemThatIsNotInstalledComesFromItsPackage(t *testing.T) {
 		if err := c.ParseFlags(strings.Fields(args)); err != nil {
 			t.Fatal(err)
 		}
-		if err := TakeSystem(c, name); err != nil || *name != want {
+		if err := command.TakeSystem(c, name); err != nil || *name != want {
 			t.Errorf("%s: the system is %s, want %s: %v", args, *name, want, err)
 		}
 	}
