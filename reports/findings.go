@@ -82,7 +82,7 @@ func WriteSoakFindings(w io.Writer, dir string, s *Soak) error {
 	for _, g := range s.Failures {
 		f := listed(g.Finding, "")
 		f.Trend, f.Clues = g.Trend, g.Clues
-		if f.Status, f.Runs = g.Status, len(g.Runs); g.Dir != "" {
+		if f.Status, f.Runs = g.Status, ledger.Occurrences(s, g); g.Dir != "" {
 			f.Dir = filepath.Join(dir, g.Dir)
 		}
 		list.Findings = append(list.Findings, f)

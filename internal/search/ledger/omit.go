@@ -69,6 +69,9 @@ func Omit(s *Soak, may func(Run) bool) (omitted []Run) {
 	return omitted
 }
 
+// Occurrences returns how many runs are in a group, including those that the record omits.
+func Occurrences(s *Soak, g Group) int { return len(g.Runs) + s.Omitted.Failures[g.ID] }
+
 func (o *Omitted) add(r Run) {
 	o.Through, o.Succeeded = max(o.Through, r.Number), o.Succeeded+r.Succeeded
 	o.Replication = o.Replication.Plus(replicationOf(r))

@@ -49,7 +49,7 @@ func (s summary) extentOfCommand(g ledger.Group) string {
 	if g.Example.Anomaly == finding.BrokenTest {
 		return "Seen in " + s.numbers(g) + "."
 	}
-	return fmt.Sprintf("It failed in %d of %s: %s.", len(g.Runs)+s.Omitted.Failures[g.ID], plural.Count(runs, "run"), s.numbers(g))
+	return fmt.Sprintf("It failed in %d of %s: %s.", ledger.Occurrences(s.Soak, g), plural.Count(runs, "run"), s.numbers(g))
 }
 
 // listingNotes returns sentences on how the list of known findings matches a finding, if that needs
@@ -69,11 +69,14 @@ func (s summary) listingNotes(g ledger.Group) (notes string) {
 
 // numbers lists a group's runs, or in a search their seeds.
 func (s summary) numbers(g ledger.Group) string {
-	if !s.IsSearch() {
-		return numbered("run", g.Runs)
+	unit, shown := "run", lists.Map(g.Shown(), func(number int) int64 { return int64(number) })
+	if s.IsSearch() {
+		unit, shown = "seed", lists.Map(g.Shown(), func(number int) int64 { return ledger.RunOf(s.Soak, number).Seed })
 	}
-	seeds := lists.Map(g.Runs, func(number int) int64 { return ledger.RunOf(s.Soak, number).Seed })
-	return numbered("seed", seeds)
+	if more := ledger.Occurrences(s.Soak, g) - len(shown); more > 0 {
+		return fmt.Sprintf("%s and %d more", numbered(unit, shown), more)
+	}
+	return numbered(unit, shown)
 }
 
 // numbered lists the first few of some numbers: "run 3", "runs 1, 2".
