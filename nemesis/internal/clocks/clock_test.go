@@ -311,11 +311,12 @@ func TestSharesDiffer(t *testing.T) {
 	}
 }
 
-// After each kind of skew, the clocks of all nodes differ from each other.
+// After each kind of skew, the clocks of all nodes differ from each other. The differences must
+// exceed the time that it takes to read a clock, which is tens of milliseconds on a busy machine.
 func TestClocksOfNodesDiffer(t *testing.T) {
 	needClocks(t)
 	for _, args := range []string{
-		"skew=bump offset=20ms", "skew=drift rate=1.5", "skew=strobe amplitude=40ms half-period=1h", "skew=slow rate=0.5", "skew=drift rate=0.7 clock=both",
+		"skew=bump offset=5s", "skew=drift rate=1.5", "skew=strobe amplitude=5s half-period=1h", "skew=slow rate=0.5", "skew=drift rate=0.7 clock=both",
 	} {
 		t.Run(args, func(t *testing.T) {
 			c := faulttest.NewProcessCluster(t, 3)
