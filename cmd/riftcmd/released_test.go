@@ -23,7 +23,8 @@ import (
 
 // TestReleasedFlags checks that help still lists every flag of the released versions.
 func TestReleasedFlags(t *testing.T) {
-	help := make(map[string]string) // by command, without its flags
+	flag := regexp.MustCompile(`(?m)^\s+(?:-\w, )?(--?[\w-]+)`)
+	help := make(map[string][][]string) // the matches of flag, by command
 	for _, list := range need.Released(t, "flags.txt") {
 		f, err := os.Open(list)
 		if err != nil {
@@ -36,10 +37,9 @@ func TestReleasedFlags(t *testing.T) {
 			command, name := words[:len(words)-1], words[len(words)-1]
 			key := strings.Join(command, " ")
 			if _, ok := help[key]; !ok {
-				help[key] = helpOf(t, command)
+				help[key] = flag.FindAllStringSubmatch(helpOf(t, command), -1)
 			}
-			flag := regexp.MustCompile(`(?m)^\s+(-\w, )?` + regexp.QuoteMeta(name) + `\b`)
-			if !flag.MatchString(help[key]) {
+			if !slices.ContainsFunc(help[key], func(m []string) bool { return m[1] == name }) {
 				t.Errorf("%s: %s is gone", list, lines.Text())
 			}
 			flags++

@@ -1,4 +1,4 @@
-package custom_test
+package system_test
 
 import (
 	"context"

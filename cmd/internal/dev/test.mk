@@ -7,11 +7,13 @@ FULL          = $(filter 1,$(RIFT_FULL))
 TEST_JOBS    ?= $(shell expr $(CORES) + $(if $(FULL),1,4))
 PARALLEL      = $(shell expr $(CORES) + $(if $(FULL),0,2))
 
-# Other packages keep all cores busy, so the compiler needs less CPU time with one thread and no garbage collection.
-LEAN_TOOLS   := '-toolexec=env GOMAXPROCS=1 GOGC=off GOMEMLIMIT=2GiB'
+# Other packages keep all cores busy, so the compiler needs less CPU time with one thread and no garbage collection. Running tests
+# come first, since their nodes use CPU time for as long as they have to wait.
+LEAN_TOOLS   := '-toolexec=nice env GOMAXPROCS=1 GOGC=off GOMEMLIMIT=2GiB'
 
 # Packages whose tests take longest. They start first, so that none is left to run alone at the end.
-SLOW_TESTS := $(E2E)/... ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./node ./nemesis/... ./reports/... ./cmd/... ./node/... ./internal/gitsync
+SLOW_TESTS := $(E2E)/... ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./harness/sim/native ./node ./cmd/clusterctl \
+  ./nemesis/... ./internal/search/... ./workloads ./reports/... ./cmd/... ./node/... ./internal/gitsync ./harness/...
 
 # Packages that `test` does not even link: those whose tests are all long, the tools that measure Rift itself, and the optional
 # features of the reference node, which is complete.
@@ -40,15 +42,17 @@ race: TESTED = $(CONCURRENT) ./internal/base/bubble
 race: LONG_ONLY := ^rift/$(ALL_LONG)$$
 LEAVE_OUT = $(if $(FULL),,| grep -Ev '$(LONG_ONLY)')
 
+# While the first tests compile, a short run compiles the simulated node once for all of them.
 # `make lint` vets the tests, and linking is faster without symbols. Go test does not list skipped tests, so they are listed at the end.
 test test-all race: build
-	@$(MAKE) --no-print-directory -k systems || true
-	@$(RIFT) sim --nodes 1 --time 1ms --store $(BIN)/warm >/dev/null; rm -rf $(BIN)/warm # compiles the simulated node once for all tests
 	@skipped=$$(mktemp) && trap "rm -f $$skipped" EXIT && export RIFT_SKIPPED=$$skipped RIFT_TEST_BIN=$(abspath $(BIN)); \
+	  { $(RIFT) sim --nodes 1 --time 1ms --store $(BIN)/warm >/dev/null; rm -rf $(BIN)/warm; } & \
+	  $(MAKE) --no-print-directory -k systems; \
 	  packages=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(TESTED) $(LEAVE_OUT)) || exit 1; \
 	  (cd harness/rifttest && PATH=$(abspath $(BIN)):$$PATH $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) .) & rifttest=$$!; \
+	  (cd internal/stores && $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) ./server) & server=$$!; \
 	  $(GO_TEST) $(ENGINE) -vet=off -ldflags "-s $(LINK)" -timeout 70m $(TEST_FLAGS) $$packages; exit=$$?; \
-	  (cd internal/stores && $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) ./server) || exit=1; wait $$rifttest || exit=1; \
+	  wait $$rifttest || exit=1; wait $$server || exit=1; wait; \
 	  [ "$$RIFT_FULL" = 1 ] || find */ -name '*_test.go' -not -path '*/testdata/*' -exec awk -v long='$(LONG_ONLY)' "$$COUNT_LONG" {} +; \
 	  if [ -s $$skipped ]; then echo "NOT TESTED on this machine, $$(wc -l <$$skipped) tests:"; sort $$skipped; fi; exit $$exit
 

@@ -31,16 +31,22 @@ var scenarios = map[string]func(ctx context.Context, args []string){
 	"updates": updatesScenario,
 }
 
-// scans is shared by all tests, so that each program is disassembled only once.
-var scans string
+// scans is shared by all tests, so that each program is disassembled only once. Tests that run in a
+// child process get it from scansVariable.
+var scans = os.Getenv(scansVariable)
+
+const scansVariable = "RIFT_TEST_SCANS"
 
 func TestMain(m *testing.M) {
 	if len(os.Args) > 2 && os.Args[1] == scenarioFlag {
 		scenarios[os.Args[2]](context.Background(), os.Args[3:])
 		return
 	}
-	scans = must(os.MkdirTemp("", "rift-scans-"))
-	defer os.RemoveAll(scans)
+	if scans == "" {
+		scans = must(os.MkdirTemp("", "rift-scans-"))
+		defer os.RemoveAll(scans)
+		os.Setenv(scansVariable, scans)
+	}
 	m.Run()
 }
 

@@ -28,7 +28,7 @@ func gate(t *testing.T, store string, want int, flags ...string) string {
 func TestTheGateIncludesTheRunBeforeItOnce(t *testing.T) {
 	t.Parallel()
 	store := t.TempDir()
-	if code, out, errOut := e2e.Rift(t, "sim", "--name", "chaos", "--seed", "1", "-n", "3", "--nemesis", "power,partition", "--store", store); code != e2e.ExitValid {
+	if code, out, errOut := e2e.Rift(t, "sim", "--name", "chaos", "--seed", "1", "-n", "3", "--nemesis", "power,partition", "--time", "10s", "--store", store); code != e2e.ExitValid {
 		t.Fatal(out, errOut)
 	}
 	page := filepath.Join(store, "latest", history.ReportFile)
