@@ -30,8 +30,9 @@ type Operated interface {
 
 // operatorState is what a run remembers of its operator.
 type operatorState struct {
-	looked time.Duration // when the operator last found a writable node, or finished its work
-	tries  int           // how often it has stepped in since the cluster last served
+	looked  time.Duration // when the operator last found a writable node, or finished its work
+	tries   int           // how often it has stepped in since the cluster last served
+	failure error         // of its last attempt
 }
 
 // callOperator recovers the cluster as an operator would, if the system has such a procedure, no
@@ -66,7 +67,10 @@ func (r *run) callOperator(ctx context.Context) bool {
 	o.tries++
 	start := r.record.Now()
 	note, err := r.restartCluster(ctx, s, nodes)
-	if err != nil {
+	if err != nil && ctx.Err() != nil && o.failure != nil {
+		err = o.failure // this attempt has only run out of time
+	}
+	if o.failure = err; err != nil {
 		note = "could not restart the cluster: " + err.Error()
 	}
 	note = r.driver.secrets.Text(note)
