@@ -44,7 +44,7 @@ func WithUpgrade(plan []history.PlannedFault, t history.Test, mayReturn bool) []
 // a lock.
 var learned struct {
 	sync.Mutex
-	kinds []Kind
+	kinds []Kind // replaced, never changed, so readers may keep it
 }
 
 // Learn makes a system's own faults available to plans and swarms. A fault replaces an earlier one
@@ -59,7 +59,7 @@ func Learn(faults []Own) error {
 	learned.Lock()
 	defer learned.Unlock()
 	for _, f := range faults {
-		learned.kinds = append(slices.DeleteFunc(learned.kinds, named(f.Name)), f.Kind())
+		learned.kinds = append(slices.DeleteFunc(slices.Clone(learned.kinds), named(f.Name)), f.Kind())
 	}
 	return nil
 }
@@ -70,5 +70,5 @@ func Learned(kind string) bool { return slices.ContainsFunc(learnedKinds(), name
 func learnedKinds() []Kind {
 	learned.Lock()
 	defer learned.Unlock()
-	return slices.Clone(learned.kinds)
+	return learned.kinds
 }

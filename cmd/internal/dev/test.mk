@@ -4,7 +4,7 @@ TEST_FLAGS   ?=
 
 # Quick tests mostly wait, so many run at once. Long ones keep a core busy, and would starve each other's nodes.
 FULL          = $(filter 1,$(RIFT_FULL))
-TEST_JOBS    ?= $(shell expr $(CORES) + $(if $(FULL),1,4))
+TEST_JOBS    ?= $(shell expr $(CORES) + $(if $(FULL),1,2))
 PARALLEL      = $(shell expr $(CORES) + $(if $(FULL),0,2))
 
 # Other packages keep all cores busy, so the compiler needs less CPU time with one thread and no garbage collection. Running tests

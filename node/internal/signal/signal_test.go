@@ -5,11 +5,13 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+
+	"rift/internal/base/bubble"
 )
 
 // Whoever asks while a question is under way gets the answer to the next one, and shares it.
 func TestAnAnswerIsNeverOlderThanItsQuestion(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		asked := make(chan int, 10)
 		answer := make(chan struct{})
 		count := 0

@@ -14,7 +14,6 @@ import (
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/lists"
 	"rift/internal/search/ledger"
-	"rift/internal/search/trial/runspec"
 )
 
 // runsOfNight returns the runs of the soak with that name, and how many have a directory.
@@ -59,7 +58,8 @@ func TestTheRunsOfASlowStarterShareBoots(t *testing.T) {
 	out := e2e.Match(t, e2e.ExitValid, soakOf(store, "--name", "night", "--runs", "10", "--", python, "-c", "import json, threading; threading.Thread().start()"))
 	runs, _ := runsOfNight(t, store)
 	seeds := lists.Map(runs, func(r ledger.Run) int64 { return r.Seed })
-	if len(slices.Compact(lists.Map(seeds, runspec.BootSeed))) != 2 || len(slices.Compact(seeds)) != 10 || strings.Contains(out, "from boot") {
+	boots := lists.Map(seeds, func(seed int64) uint32 { return uint32(seed) }) // the low bits decide the boot
+	if len(slices.Compact(boots)) != 2 || len(slices.Compact(seeds)) != 10 || strings.Contains(out, "from boot") {
 		t.Errorf("the seeds are %x\n%s", seeds, out)
 	}
 }

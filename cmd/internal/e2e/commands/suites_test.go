@@ -17,7 +17,6 @@ import (
 	"rift/harness/built"
 	"rift/harness/history"
 	"rift/harness/need"
-	"rift/internal/search/trial/runspec"
 )
 
 // These tests run suites as people do: through make, in another shell, and with odd reports.
@@ -111,7 +110,7 @@ func TestReportsThatAreMovedOrProveNothing(t *testing.T) {
 func TestAnExpiryIsNoFlakyTest(t *testing.T) {
 	need.Full(t)
 	store := e2e.InProject(t, map[string]string{})
-	t.Setenv(runspec.DateVariable, "")
+	t.Setenv(e2e.DateVariable, "")
 	script := fmt.Sprintf("test $(date +%%s) -lt %d", time.Now().Add(6*time.Hour).Unix())
 	e2e.Match(t, e2e.ExitValid, soakOf(store, "--runs", "10", "--", "sh", "-c", script), "fails from tomorrow on")
 }

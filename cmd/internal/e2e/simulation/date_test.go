@@ -11,12 +11,11 @@ import (
 
 	"rift/cmd/internal/e2e"
 	"rift/harness/history"
-	"rift/internal/search/trial/runspec"
 )
 
 func TestARunBeginsAfterItsFilesAndKeepsItsDate(t *testing.T) {
 	store := e2e.InProject(t, map[string]string{"skewed": "", "far": "", "farther": ""})
-	t.Setenv(runspec.DateVariable, "")
+	t.Setenv(e2e.DateVariable, "")
 	skewed := time.Now().Add(20 * time.Hour)
 	if err := errors.Join(os.Chtimes("skewed", skewed, skewed),
 		os.Chtimes("far", skewed, skewed.AddDate(1, 0, 0)), os.Chtimes("farther", skewed, skewed.AddDate(2, 0, 0))); err != nil {
@@ -34,7 +33,7 @@ func TestARunBeginsAfterItsFilesAndKeepsItsDate(t *testing.T) {
 		t.Fatalf("with a file of %s, the run has the date %s and printed %q", skewed, test.Date, log)
 	}
 
-	t.Setenv(runspec.DateVariable, "2150-03-04") // as on a later day
+	t.Setenv(e2e.DateVariable, "2150-03-04") // as on a later day
 	e2e.Match(t, e2e.ExitInvalid, []string{"replay", "--store", store, dir}, `byte-identical; reproduced`)
 	flags, _, _ := strings.Cut(test.Command, " -- ")
 	if _, again := simulate(append(strings.Fields(flags)[2:], "--", "sh", "-c", script)...); again != log {
