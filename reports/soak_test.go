@@ -2,6 +2,8 @@ package reports
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"io"
 	"reflect"
 	"strings"
@@ -69,6 +71,22 @@ func TestSoakSummariesMatchTheirGoldens(t *testing.T) {
 			out = out[bytes.Index(out, []byte("<body>")):]
 		}
 		golden(t, "soak."+name, out)
+	}
+}
+
+func TestAFindingCountsTheRunsThatOnlyTheLedgerLists(t *testing.T) {
+	s := night()
+	g := &s.Failures[0]
+	g.ID, s.Omitted.Failures = "bug-123456", map[string]int{"bug-123456": 20}
+	var findings, text strings.Builder
+	if err := errors.Join(WriteSoakFindings(&findings, "", s), WriteSoakText(&text, "", s)); err != nil {
+		t.Fatal(err)
+	}
+	if want := fmt.Sprint(`"runs": `, len(g.Runs)+20); !strings.Contains(findings.String(), want) {
+		t.Errorf("no %s in\n%s", want, &findings)
+	}
+	if !strings.Contains(text.String(), " and 20 more") {
+		t.Errorf("the summary counts only the listed runs:\n%s", &text)
 	}
 }
 
