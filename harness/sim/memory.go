@@ -18,6 +18,10 @@ type memories struct {
 // maxIdle is how many memories are kept for later guests. That is enough for a world or two.
 const maxIdle = 16
 
+// maxKept is how many bytes of each stay resident. Without this limit, each memory would in time be
+// as large as the largest guest of a soak.
+const maxKept = 32 << 20
+
 // The address space that is reserved for a guest, and the part of it that the guest can use. An
 // address in WebAssembly has 32 bits, and an instruction adds an offset of 32 bits. So the reserved
 // space has every address that a guest can name. If an engine does not check addresses (see package
@@ -71,6 +75,7 @@ func (m *memory) Reallocate(size uint64) []byte {
 // Free returns the memory for the next guest.
 func (m *memory) Free() {
 	clear(m.bytes)
+	m.space.trim(maxKept)
 	m.bytes = m.bytes[:0]
 	m.from.mu.Lock()
 	defer m.from.mu.Unlock()

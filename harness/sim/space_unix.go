@@ -48,6 +48,13 @@ func (s *space) open(size uint64) bool {
 	return true
 }
 
+// trim returns the pages beyond a size to the system. They must be zero, and remain usable.
+func (s *space) trim(size uint64) {
+	if size < s.opened {
+		_ = unix.Madvise(s.usable[size:s.opened], unix.MADV_DONTNEED) // a failure only costs memory
+	}
+}
+
 // release returns the space to the system.
 func (s *space) release() {
 	if s.mapped != nil {
