@@ -40,7 +40,8 @@ func restricted(t *testing.T, script string, args ...string) (int, string) {
 
 func TestAFailureReplaysInRestrictedPlaces(t *testing.T) {
 	t.Parallel()
-	dir := e2e.SimulatePlan(t, e2e.ExitInvalid, "at 1s power all for 20ms\n", append(e2e.Briefly(e2e.TutorialStore(t)), "--rate", "50")...)
+	dir := e2e.SimulatePlan(t, e2e.ExitInvalid, "at 300ms power one loss=all for 20ms\n",
+		e2e.CrashStore(t, "log", "sync-first"), "-w", "durability", "--time", "500ms", "--rate", "50", "-c", "1")
 	replay := func(t *testing.T, script string) (emulated bool) {
 		code, out := restricted(t, script, "replay", dir, "--store", t.TempDir())
 		if code != e2e.ExitInvalid || !strings.Contains(out, "byte-identical") {
