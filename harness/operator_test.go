@@ -51,21 +51,23 @@ func (s *stuckSystem) OperatorScripts(n Node, _ []Node, _ history.Test) (positio
 
 func TestTheOperatorPromotesTheMostAdvancedNode(t *testing.T) {
 	t.Parallel()
+	const brokenThenStuck = "[ ! -e ASKED ] || exec sleep 1000; : >ASKED; echo broken" // the second attempt runs out of time
 	for name, tc := range map[string]struct {
 		n3             string
 		writable       bool
 		promoted, want string
 	}{
 		"all positions":   {"echo -1", false, "n2\n", "restarted the cluster from n2 (n1 at 9, n2 at 10, n3 at -1)"},
-		"no position":     {"echo broken", false, "", `invalid position "broken" of n3`},
+		"no position":     {brokenThenStuck, false, "", `invalid position "broken" of n3`},
 		"a writable node": {"echo -1", true, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			hosts, o := newHosts(t, "local")
+			n3 := strings.ReplaceAll(tc.n3, "ASKED", filepath.Join(o.Dir, "asked"))
 			s := &stuckSystem{
 				onceSystem: onceSystem{program: hosttest.Echo(t)}, writable: tc.writable, promoted: filepath.Join(o.Dir, "promoted"),
-				positions: map[string]string{"n1": "echo 9", "n2": "echo reading; echo 10", "n3": tc.n3}, recovery: time.Second,
+				positions: map[string]string{"n1": "echo 9", "n2": "echo reading; echo 10", "n3": n3}, recovery: time.Second,
 			}
 			const length = history.Duration(400 * time.Millisecond)
 			// The main phase ends with its one read, and without a fault no operator is called.
