@@ -156,3 +156,15 @@ func TestAFindingIsSeenOnlyWithTheFaultsOfItsOwnRuns(t *testing.T) {
 		t.Errorf("the second finding belongs to %q, and was seen with %q", g.Faults, g.SeenWith())
 	}
 }
+
+func TestOfTheOlderValidRunsOnlyTheFirstOfEachKindIsListed(t *testing.T) {
+	older := []Run{{}, {}, {Discovered: 3}, {Source: "absence"}, {Source: "absence"}, {Deployment: "sharded"}, {Recovery: make([]history.ExecCall, 1)}}
+	s := Soak{Runs: append(older, make([]Run, RecentRuns)...)}
+	for i := range s.Runs {
+		s.Runs[i].Number, s.Runs[i].Outcome = i+1, OutcomeValid
+	}
+	omitted := lists.Map(Omit(&s, func(Run) bool { return true }), func(r Run) int { return r.Number })
+	if want := []int{2, 3, 5}; !slices.Equal(omitted, want) {
+		t.Errorf("omitted %v, want %v", omitted, want)
+	}
+}

@@ -38,13 +38,17 @@ func Omit(s *Soak, may func(Run) bool) (omitted []Run) {
 	}
 	s.Runs = slices.DeleteFunc(s.Runs, func(r Run) bool {
 		listed[r.Number] = true
-		if older--; older < 0 || !r.Ended() || Unfinished(r) || r.Discovered > 0 || r.Recheck != "" || len(r.Tried) > 0 && r.Failures[r.Tried[0]].Minimal {
+		if older--; older < 0 || !r.Ended() || Unfinished(r) || len(r.Recovery) > 0 || r.Recheck != "" || len(r.Tried) > 0 && r.Failures[r.Tried[0]].Minimal {
 			return false
 		}
 		if !r.Simulated && slices.Contains(s.Required, RealNodes) { // they are few, and decide the next ones
 			return false
 		}
 		results, needed := []string{fmt.Sprint(r.Outcome, r.Incomplete, r.Difference != "", r.Workload, r.Alike)}, listed[r.Retry.Run] || slices.Contains(examined, r.Number)
+		examples := MaxShown
+		if r.Outcome == OutcomeValid { // no summary names these, but the first of a kind proves that it has passed
+			results[0], examples = fmt.Sprintln(results[0], r.Source, r.Deployment), 1
+		}
 		for _, f := range Troubles(r) {
 			results = append(results, fmt.Sprint(f.Symptom, f.IDs(), f.GoneWithout, f.Violates, f.Baseline.Origin, r.Unpromised))
 			needed = needed || len(f.IDs())+len(f.GoneWithout) == 0 && !r.Thinned // shrinking may yet explain it
@@ -54,7 +58,7 @@ func Omit(s *Soak, may func(Run) bool) (omitted []Run) {
 		}
 		for _, result := range results {
 			seen[result]++
-			needed = needed || seen[result] <= MaxShown
+			needed = needed || seen[result] <= examples
 		}
 		if needed || !may(r) {
 			return false

@@ -96,7 +96,7 @@ func (s summary) trend() []string {
 	if len(s.Behaviours) == 0 || len(counts) == 0 {
 		return nil
 	}
-	// Of the older runs, the record lists mainly those that have shown something new.
+	// Of the older runs, the record lists only examples.
 	recent := counts[len(counts)-min(max(1, len(counts)/4), ledger.RecentRuns):]
 	fruitful := len(slices.DeleteFunc(slices.Clone(recent), func(n int) bool { return n == 0 }))
 	line := fmt.Sprintf("The store showed %s (kinds of log line, error, role change and crash point).", plural.Count(len(s.Behaviours), "behaviour"))
