@@ -28,7 +28,8 @@ var scenarios = Workload{
 		return gen.UntilOK(finalAttempts, all...)
 	},
 	Checkers:  only("scenarios", checker.Scenarios{}),
-	OpTimeout: 5 * time.Second, // for dozens of requests
+	OpTimeout: 5 * time.Second,
+	Requests:  18,
 }
 
 // scenario returns the i-th scenario. No key is a prefix of another, so a store may use it as one.

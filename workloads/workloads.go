@@ -72,6 +72,9 @@ type Workload struct {
 	Checkers func() []checker.Named
 	// OpTimeout is the default for --op-timeout, if operations are slow; 0: the usual default.
 	OpTimeout time.Duration
+	// Requests is about how many requests an operation sends, if they are many; otherwise 0. A soak
+	// gives such a workload fewer operations in the simulation.
+	Requests int
 }
 
 // Uses returns the workload's Feature, or else its name.

@@ -84,6 +84,29 @@ func TestLaterRoundsHaveNewRuns(t *testing.T) {
 	}
 }
 
+func TestScriptedRequestsAreFewOnTheNativeEngine(t *testing.T) {
+	r, long := newRounds(t, 1, nil), 0
+	for n := 1; n <= 16*r.Len(); n++ {
+		if at, round := r.slotOf(n); at.engine != history.Native || round%2 == 0 {
+			continue
+		}
+		run, err := r.Run(n)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if run.Test.Workload != "scenarios" {
+			continue
+		}
+		long++
+		if operations := run.Test.Rate * time.Duration(run.Test.Time).Seconds(); operations < 200 || operations > 400 {
+			t.Errorf("%.0f operations in %s", operations, run.Command(""))
+		}
+	}
+	if long == 0 {
+		t.Error("no search has the workload")
+	}
+}
+
 func commandsOf(runs []Run) []string {
 	return lists.Map(runs, func(run Run) string { return run.Command("") })
 }

@@ -121,7 +121,7 @@ func (s Series) configure(picked *style, t turn, seed int64) (o runspec.Options,
 	if s.Cluster == history.Simulated {
 		l.real = l.simulated
 	}
-	return o.WithLoad(s.System, l.real).WithoutUnfit(s.Options.Set, s.Cluster), name
+	return o.WithLoad(s.System, l.real).WithFewRequests().WithoutUnfit(s.Options.Set, s.Cluster), name
 }
 
 // OnWasm reports whether the nodes run as WebAssembly.

@@ -55,6 +55,16 @@ func (o Options) WithLoad(s harness.System, l Traffic) Options {
 	return o
 }
 
+// WithFewRequests lowers the rate of a workload whose operations each send many requests. On the
+// native engine, its run would otherwise cost minutes, and a soak would stop it.
+func (o Options) WithFewRequests() Options {
+	const most = 6000 // requests in a run
+	if w, _ := FindWorkload(o.Workload); w.Requests > 0 && o.Engine == history.Native && !o.Fixed.Rate {
+		o.Rate = min(o.Rate, math.Ceil(most/float64(w.Requests)/o.Time.Seconds()))
+	}
+	return o
+}
+
 // SetsLoad reports whether a system states its own rates, which [Options.WithLoad] keeps to.
 func SetsLoad(s harness.System) bool { return variationsOf(s).Vary.Rate != nil }
 
