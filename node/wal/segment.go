@@ -153,6 +153,7 @@ func (l *Log) roll(need int64) (*segment, error) {
 	p := <-l.next
 	if minimum := (need + blocksOf(len(state.append(nil))+binary.MaxVarintLen64)) * blockSize; p.err != nil || p.size < minimum {
 		if err := p.discard(); err != nil {
+			l.next <- prepared{}
 			return nil, err
 		}
 		p = prepare(l.dir, max(minimum, l.following(old)))

@@ -223,6 +223,20 @@ func TestTheFirstFailureIsTheLast(t *testing.T) {
 	}
 }
 
+func TestALogClosesAfterItFailsToRemoveAPreparedSegment(t *testing.T) {
+	l := open(t, t.TempDir())
+	p := <-l.next
+	must(t, os.Remove(p.file.Name()))
+	l.next <- p
+	if err := l.StoreLog(entry(1, 1, string(make([]byte, 2*p.size)))); !errors.Is(err, os.ErrNotExist) {
+		t.Fatalf("an entry that needs a larger segment: got %v", err)
+	}
+	if len(l.next) == 0 {
+		t.Fatal("Close would wait for the next segment forever")
+	}
+	must(t, l.Close())
+}
+
 // written makes a log of one segment, whose last group is long, and returns its file and what it
 // held before and after that group.
 func written(t testing.TB, dir string, last *raft.Log) (path string, used int64, before, after model) {
