@@ -48,6 +48,7 @@ type savedWorld struct {
 	*process
 	key   jobKey
 	saved []saved
+	used  time.Time // when its last job ended
 }
 
 // saved is the parent's half of a snapshot.
@@ -102,6 +103,13 @@ func (c *Snapshots) givenUp() bool { return raceDetector || c.failures > 1+c.res
 func (c *Snapshots) Close() {
 	_ = c.closeResident() // its jobs have been reported
 	for len(c.worlds) > 0 {
+		c.remove(c.worlds[0])
+	}
+}
+
+// FreeUnused frees the snapshots that no job has used since some time.
+func (c *Snapshots) FreeUnused(since time.Time) {
+	for len(c.worlds) > 0 && c.worlds[0].used.Before(since) {
 		c.remove(c.worlds[0])
 	}
 }
@@ -174,6 +182,7 @@ func (c *Snapshots) run(ctx context.Context, a attempt, key jobKey, progress fun
 				progress(r.Time)
 			}
 		})
+		w.used = time.Now()
 	}
 	switch {
 	case err != nil:

@@ -133,6 +133,25 @@ func TestABranchIsTheSameFromBoot(t *testing.T) {
 	}
 }
 
+func TestOnlyUnusedSnapshotsAreFreed(t *testing.T) {
+	t.Parallel()
+	c := newSnapshots(t)
+	restored := func(j Job) bool {
+		return must(c.Run(t.Context(), withUpdate(t, j, Update{}), true, nil, os.Stderr)).Restored
+	}
+	used, unused := scenario(t, "updates", "echo", "used"), scenario(t, "updates", "echo", "unused")
+	restored(used)
+	restored(unused)
+	since, supervisor := time.Now(), c.worlds[1].cmd
+	restored(used)
+	if c.FreeUnused(since); supervisor.ProcessState == nil {
+		t.Error("the unused supervisor is still running")
+	}
+	if kept, stale := restored(used), restored(unused); !kept || stale {
+		t.Errorf("the used snapshot was restored: %t, and the unused one: %t", kept, stale)
+	}
+}
+
 func TestAWorldThatCannotBeSavedStartsFromBoot(t *testing.T) {
 	t.Parallel()
 	j, c := scenario(t, "updates", "echo", "ran"), newSnapshots(t)

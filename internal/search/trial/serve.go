@@ -129,6 +129,9 @@ func readRequests(ctx context.Context, in io.Reader) <-chan pending {
 	return all
 }
 
+// snapshotLife is how long a worker keeps snapshots that it does not use, as after shrinking.
+const snapshotLife = 2 * time.Minute
+
 type server struct {
 	runner    runner.Runner
 	programs  map[string]*sim.Program // for WebAssembly nodes, by path
@@ -159,6 +162,7 @@ func (s *server) run(ctx context.Context, t request) (Outcome, error) {
 		r.OnStatus = func(status harness.Status) { _ = s.respond(response{Progress: status.Phase + " phase"}) } // the last response reports an error
 		return r.Make(ctx, spec)
 	}
+	s.snapshots.FreeUnused(time.Now().Add(-snapshotLife))
 	r.OnSimulated = func(t time.Duration) { _ = s.respond(response{Progress: fmt.Sprintf("%.1fs simulated", t.Seconds())}) } // likewise
 	r.Snapshots, r.HasSiblings, r.Confirms, r.UsualWork = &s.snapshots, t.HasSiblings || t.Scratch != "" && !t.Alone, t.Confirm, t.UsualWork
 	if r.Read = &s.read; t.InMemory {
