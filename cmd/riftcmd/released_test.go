@@ -187,7 +187,8 @@ func TestReleasedFindingsReplay(t *testing.T) {
 			e2e.ExpectIn(t, dir, e2e.ExitInvalid, "reproduced", "replay", filepath.Join("store/night", f.Dir))
 		}
 		runs := len(record.Runs) + 1
-		e2e.ExpectIn(t, dir, e2e.ExitInvalid, record.Failures[0].ID, "soak", "--resume", "--name", "night", "--runs", fmt.Sprint(runs))
+		out := e2e.ExpectUntil(t, dir, e2e.ExitInvalid, fmt.Sprintf("\nrun %d ", runs), "soak", "--resume", "--name", "night", "--runs", fmt.Sprint(runs))
+		e2e.InOrder(t, out, record.Failures[0].ID)
 		if resumed, err := reports.ReadSoak(filepath.Join(dir, "store/night")); err != nil || len(resumed.Runs) != runs || resumed.Counts.Unmade > 0 {
 			t.Errorf("%s: after resuming, the record is %+v, %v", archive, resumed, err)
 		}
@@ -208,10 +209,7 @@ func TestReleasedRegressions(t *testing.T) {
 // TestReleasedAPI compiles programs that use every Go name that a released version exported.
 func TestReleasedAPI(t *testing.T) {
 	need.Full(t)
-	args := []string{"list", "-export"} // compiles without linking
-	if _, err := os.Stat(built.Program(t, "engine/go.mod")); err == nil {
-		args = append(args, "-modfile="+built.Program(t, "engine/go.mod")) // reuses the build's packages
-	}
+	args := append([]string{"list", "-export"}, built.GoFlags(t)...) // compiles without linking
 	for _, api := range need.Released(t, "api.go.txt") {
 		program := filepath.Join(t.TempDir(), "main.go")
 		if err := os.WriteFile(program, []byte(e2e.Read(t, api)), 0o600); err != nil {

@@ -57,6 +57,16 @@ func Program(t testing.TB, name string) string {
 	return path
 }
 
+// GoFlags returns the flags with which the go command reuses the packages of the programs.
+func GoFlags(t testing.TB) []string {
+	t.Helper()
+	modfile := Program(t, "engine/go.mod")
+	if _, err := os.Stat(modfile); err != nil { // they have the original engine
+		return nil
+	}
+	return []string{"-modfile=" + modfile}
+}
+
 // Inherited returns the environment entry that lets a child process find the same directory.
 func Inherited(t testing.TB) string {
 	t.Helper()

@@ -72,6 +72,19 @@ func ExpectIn(t *testing.T, dir string, want int, mention string, args ...string
 	return out
 }
 
+// ExpectUntil is like [ExpectIn], but presses Ctrl-C as soon as rift has printed what it must.
+// That spares a test the work that it is not about, such as a soak's shrinking.
+func ExpectUntil(t *testing.T, dir string, want int, mention string, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), built.Program(t, "rift"), args...)
+	out := &Trigger{On: mention, Then: func() { _ = cmd.Process.Signal(os.Interrupt) }} // it may have ended
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, out, out
+	if err := cmd.Run(); cmd.ProcessState.ExitCode() != want || !strings.Contains(out.String(), mention) {
+		t.Fatalf("rift %s: %v, want exit code %d and %q\n%s", strings.Join(args, " "), err, want, mention, out)
+	}
+	return out.String()
+}
+
 // Match is like [Expect], with patterns for the output.
 func Match(t *testing.T, want int, args []string, patterns ...string) string {
 	t.Helper()

@@ -45,9 +45,10 @@ END
 )
 
 var (
+	cStore = e2e.Testdata("crashes/store.c")
 	// correctStore stands for the reader's store where a soak must pass. That of the tutorial does
 	// not survive disk errors, even after its fix.
-	correctStore = "cc -O1 -o kv '" + e2e.Testdata("crashes/store.c") + `'
+	correctStore = "cc -O1 -o kv '" + cStore + `'
 		sed 's/kv.py/kv/; s/^run:.*/run: [$DATA, log, none]/' docs/examples/store/kv.yaml >kv.yaml
 		echo 'max-nodes: 1' >>kv.yaml
 		`
@@ -67,9 +68,11 @@ admin: {compact: sync $DATA/log}
 backup: {save: cat $DATA/log, restore: cp $BACKUP $DATA/log}
 END`},
 	"docs/guides/agents.md": {
-		programs: []string{"jq"}, shortens: "--workloads durability --runs 1 --seed 1",
-		before: fixedStore + `cp docs/examples/store/kv.py kv
-			printf '#!/bin/sh\ncp kv.py kv\n' >build.sh && chmod +x build.sh`,
+		programs: []string{"cc", "jq"}, shortens: "--workloads durability --runs 1 --seed 1",
+		// The store takes the page's arguments, and its first build does not sync its log.
+		before: `sed '/^int main/a argc = 4, argv = (char *[]){argv[0], argv[2], "log", "none"};' '` + cStore + `' >kv.c
+			sed '/one-sync.*flush(tail)/d' kv.c | cc -O1 -o kv -x c -
+			printf '#!/bin/sh\ncc -O1 -o kv kv.c\n' >build.sh && chmod +x build.sh`,
 	},
 	"docs/guides/application.md": {programs: []string{"docker"}, before: "(cd docs/examples/shop\n" + shopImages + ")"},
 	"docs/guides/ci.md":          {programs: []string{"cc"}, before: correctStore + "GITHUB_STEP_SUMMARY=summary.md", shortens: firstRuns},

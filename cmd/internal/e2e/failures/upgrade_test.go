@@ -40,7 +40,7 @@ func TestASoakFindsAnIncompatibleUpgrade(t *testing.T) {
 	if code, out := p.rift(soak...); code == e2e.ExitInvalid || !strings.Contains(out, "run 1    valid") || !strings.Contains(out, "upgrade") {
 		t.Fatalf("a compatible build: exit %d\n%s", code, out)
 	}
-	p.expect(e2e.ExitInvalid, "Findings", append(soak, "--bin", "./forgetful", "--name", "bad")...)
+	e2e.InOrder(t, e2e.ExpectUntil(t, p.dir, e2e.ExitInvalid, "run 1    invalid", append(soak, "--bin", "./forgetful", "--name", "bad")...), "Findings")
 	p.expect(e2e.ExitValid, "upgraded n1", "report", "store/bad")
 }
 

@@ -54,7 +54,7 @@ checks:
 // the given names and contents.
 func bankFile(t *testing.T, text string, files ...string) string {
 	t.Helper()
-	need.Program(t, "python3")
+	need.Program(t, "/usr/bin/python3")
 	dir := t.TempDir()
 	for pair := range slices.Chunk(append(files, "bank.yaml", text, "bank.py", e2e.Read(t, "testdata/own/bank.py")), 2) {
 		path := filepath.Join(dir, pair[0])
@@ -172,7 +172,7 @@ for line in sys.stdin:
     body = urllib.request.urlopen("http://" + os.environ["ADDRESS"] + path).read()
     print(json.dumps({"type": "ok", "value": [n // 7 for n in json.loads(body)] if body else None}), flush=True)
 `
-	bank := bankFile(t, oneBank+"client: python3 client.py\noperations: {pay: {args: {order: unique}}}\n"+
+	bank := bankFile(t, oneBank+"client: /usr/bin/python3 -IS client.py\noperations: {pay: {args: {order: unique}}}\n"+
 		"checks: {charged: {once: pay, function: charges}}\n", "client.py", client)
 	runOwn(t, "sim", bank, e2e.ExitValid, "exactly once")
 	runOwn(t, "sim", bank, e2e.ExitInvalid, "took effect 2 times", "--set", "mistake=twice")

@@ -148,7 +148,7 @@ func TestASimulatedRunRepeatsWithTheCrashPointsThatItsSoakKnew(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	store := t.TempDir()
-	e2e.Rift(t, "soak", e2e.TutorialStore(t), "--cluster", "sim", "--nemesis", "crash-point:one", "-w", "durability",
+	e2e.Rift(t, "soak", e2e.CrashStore(t, "log", "none"), "--cluster", "sim", "--nemesis", "crash-point:one", "-w", "durability",
 		"--run-time", "4s", "--runs", "2", "--jobs", "1", "--seed", "1", "--name", "night", "--store", store)
 	record, err := reports.ReadSoak(filepath.Join(store, "night"))
 	if err != nil || len(record.Runs) != 2 {

@@ -15,7 +15,7 @@ func TestASoakStopsARunThatCrawlsAndSaysWhy(t *testing.T) {
 	t.Parallel()
 	file := e2e.CrashStore(t, "log", "none")
 	dir := filepath.Dir(file)
-	const script = "#!/bin/sh\n(sleep 1; while [ $LIMIT -lt 4096 ]; do (echo compacting the log); done) &\nexec ./kv \"$@\"\n"
+	const script = "#!/bin/sh\n(sleep 1; while [ $LIMIT -lt 4096 ]; do echo compacting the log; done) &\nexec ./kv \"$@\"\n"
 	text := strings.Replace(e2e.Read(t, file), "./kv", "./start", 1) + "options: {limit: 1000000}\n"
 	if os.WriteFile(filepath.Join(dir, "start"), []byte(strings.Replace(script, "./kv", dir+"/kv", 1)), 0o755) != nil || os.WriteFile(file, []byte(text), 0o644) != nil {
 		t.Fatal("cannot write the store")

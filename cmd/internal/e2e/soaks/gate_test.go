@@ -11,7 +11,6 @@ import (
 	"rift/cmd/internal/e2e"
 	"rift/harness/history"
 	"rift/harness/need"
-	"rift/harness/sim/native"
 	"rift/reports"
 )
 
@@ -122,12 +121,10 @@ func TestASoakOfTheNodeStartsNoSimulationBesideRealNodes(t *testing.T) {
 	}
 }
 
-// The tutorial's store never syncs. Each recipe gets its first runs instead of its time.
+// Each recipe gets its first runs instead of its time.
 func TestEveryRecipeFailsAStoreThatNeverSyncs(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	need.Machine(t, native.Able(t.Context()))
-	need.Program(t, "/usr/bin/python3")
 	recipes := regexp.MustCompile(`(?m)^ +(?:- |sudo )?rift (run|sim|soak) [^-]\S+ (.*)`).FindAllStringSubmatch(
 		e2e.Read(t, filepath.Join(e2e.Repository, "docs/guides/ci.md"))+e2e.Read(t, filepath.Join(e2e.Repository, ".github/actions/soak/action.yml"))+e2e.Read(t, filepath.Join(e2e.Repository, "cmd/internal/setup/starter/workflow.go")), -1)
 	if len(recipes) < 4 {
@@ -138,11 +135,9 @@ func TestEveryRecipeFailsAStoreThatNeverSyncs(t *testing.T) {
 		args := append([]string{recipe[1], "kv.yaml", "--runs", "2", "--seed", "1"}, strings.Fields(limits.ReplaceAllString(recipe[2], ""))...)
 		if line := strings.Join(args, " "); !tried[line] {
 			tried[line] = true
-			dir := t.TempDir()
-			if err := os.CopyFS(dir, os.DirFS(filepath.Join(e2e.Repository, "docs/examples/store"))); err != nil {
-				t.Fatal(err)
-			}
-			e2e.ExpectIn(t, dir, e2e.ExitInvalid, "after a power failure", args...)
+			dir := filepath.Dir(e2e.CrashStore(t, "log", "none"))
+			e2e.Rebuild(t, filepath.Join(dir, "kv"), `if (!makes("sync-first") && !makes("one-sync")) flush(tail);`, "")
+			e2e.ExpectUntil(t, dir, e2e.ExitInvalid, "after a power failure", args...)
 		}
 	}
 }

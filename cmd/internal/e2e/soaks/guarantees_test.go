@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"rift/cmd/internal/e2e"
+	"rift/harness/built"
 	"rift/harness/need"
 	"rift/harness/sim/native"
 	"rift/internal/base/lists"
@@ -86,7 +87,8 @@ func TestRenamedCopiesGiveTheSameTable(t *testing.T) {
 	t.Parallel()
 	file := e2e.CrashStore(t, "log", "none")
 	program := filepath.Join(t.TempDir(), "rift")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s", "-o", program, "./testdata/copies").CombinedOutput(); err != nil {
+	build := slices.Concat([]string{"build", "-ldflags=-s", "-o", program}, built.GoFlags(t), []string{"./testdata/copies"})
+	if out, err := exec.CommandContext(t.Context(), "go", build...).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	table := func(workload, kinds string) string {

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -IS
 """A bank for the tests of own operations and checks. $MISTAKE selects a bug.
 
 With $LEDGER, it is a gateway that passes each payment on to that address.
