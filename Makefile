@@ -56,12 +56,13 @@ test: ## run the quick tests of every area, after each change
 test-all: ## run all tests at full length, including the slow kernel and Docker suites and the whole manual
 race: ## run the quick tests of the concurrent packages with the race detector
 
-# Nobody runs the programs for macOS, so they are compiled without optimization, which is faster.
-lint: ## run vet, staticcheck, gofumpt and the comment width check, and build for macOS and arm64
-	$(GO) vet ./...
-	GOOS=darwin GOARCH=arm64 $(GO) build '-gcflags=all=-dwarf=false -N -l' ./cmd/rift ./cmd/clusterctl ./cmd/node
+# With the engine of an up-to-date build, the linters share the compiled packages of the tests.
+lint: ENGINE = $$([ ! $(BIN)/engine/go.mod -nt go.mod ] || echo -modfile=$(BIN)/engine/go.mod)
+lint: ## run vet, staticcheck, gofumpt and the comment width check, and check the types for macOS on arm64
+	$(GO) vet $(ENGINE) ./...
+	GOFLAGS="$$GOFLAGS $(ENGINE)" $(GO) tool staticcheck ./...
+	$(GO) run ./cmd/internal/dev/typecheck darwin/arm64 ./cmd/rift ./cmd/clusterctl ./cmd/node
 	GOOS=linux GOARCH=arm64 $(GO) vet ./nemesis/vdso
-	$(GO) tool staticcheck ./...
 	staticcheck=$$($(GO) tool -n staticcheck) && for module in internal/stores harness/rifttest $(SCORE)/servers $(CONSENSUS)/servers; do \
 	  (cd $$module && $(GO) vet ./... && $$staticcheck ./...) || exit 1; done
 	@unformatted=$$($(GO) tool gofumpt -l $$(git ls-files -co --exclude-standard '*.go')); \
