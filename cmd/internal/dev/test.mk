@@ -2,10 +2,11 @@
 
 TEST_FLAGS   ?=
 
-# Quick tests mostly wait, so many run at once. Long ones keep a core busy, and would starve each other's nodes.
+# Quick tests mostly wait, so many run at once. Long ones keep a core busy: they would starve each other's nodes, and each simulation
+# needs more CPU time when it shares its core.
 FULL          = $(filter 1,$(RIFT_FULL))
 TEST_JOBS    ?= $(shell expr $(CORES) + $(if $(FULL),1,2))
-PARALLEL      = $(shell expr $(CORES) + $(if $(FULL),0,2))
+PARALLEL      = $(shell expr $(if $(FULL),1 + $(CORES) / 4,$(CORES) + 2))
 
 # Other packages keep all cores busy, so the compiler needs less CPU time with one thread and no garbage collection. Running tests
 # come first, since their nodes use CPU time for as long as they have to wait.
@@ -18,7 +19,7 @@ SLOW_TESTS := $(E2E)/... ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harnes
 # Packages that `test` does not even link: those whose tests are all long, the tools that measure Rift itself, and the optional
 # features of the reference node, which is complete.
 ALL_LONG    := cmd/rift|harness/internal/(docker|ssh)|cmd/internal/dev/(changes|protocols)
-TOOLS       := cmd/internal/dev/(consensus|consensus/mutate|coverage|kubelab|machines|mutants|score|soakuntil|verdicts)
+TOOLS       := cmd/internal/dev/(consensus|consensus/mutate|coverage|kubelab|machines|mutants|score|soakuntil|typecheck|verdicts)
 NODE_EXTRAS := cmd/nodecmd|internal/gitsync.*|node/(client|lock|values|internal/(console|etcdapi|etcdsnap|gateway.*|lsm|scratch))
 LONG_ONLY   := ^rift/($(ALL_LONG)|$(TOOLS)|$(NODE_EXTRAS))$$
 
@@ -27,6 +28,10 @@ LONG_ONLY   := ^rift/($(ALL_LONG)|$(TOOLS)|$(NODE_EXTRAS))$$
 CONCURRENT = $$(grep -rlE --include='*.go' --exclude='*_test.go' --exclude-dir=testdata '^\s*go \w+[.(]|\.Go\(' \
   checker harness internal nemesis node reports workloads | xargs -n1 dirname | sort -u | grep -Ev '$(START_PROGRAMS)' | sed 's,^,./,')
 START_PROGRAMS := ^(harness/(sim|rifttest)|internal/(stores|search/commands))(/|$$)
+
+# With cgo, which the race detector needs, Pebble would use a compressor in C, unlike the programs. The tests hardly run most libraries,
+# so those are compiled without optimization, which is faster.
+RACE_FLAGS := -race -tags=pebblegozstd $(foreach host,github.com go.opentelemetry.io google.golang.org,'-gcflags=$(host)/...=-dwarf=false -N -l')
 
 # Without the race detector, the tests use the simulation engine of `build`. They share its compiled packages and, once they know its
 # version, its compiled node. With the race detector, each process would sleep for a second at its end unless told otherwise.
@@ -37,8 +42,9 @@ test test-all: GO_TEST = $(GO) test $(LEAN_TOOLS) -p $(TEST_JOBS) -parallel $(PA
 test test-all: export RIFT_SIM_QUICK := yes
 test test-all: TESTED = $(SLOW_TESTS) ./...
 test-all: export RIFT_FULL := 1
-race: GO_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test $(LEAN_TOOLS) -race -p $$(($(CORES) + 1))
-race: TESTED = $(CONCURRENT) ./internal/base/bubble
+race: GO_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test $(LEAN_TOOLS) $(RACE_FLAGS) -p $$(($(CORES) + 1))
+race: LINK = -linkmode=internal
+race compile-race: TESTED = $(CONCURRENT) ./internal/base/bubble
 race: LONG_ONLY := ^rift/$(ALL_LONG)$$
 LEAVE_OUT = $(if $(FULL),,| grep -Ev '$(LONG_ONLY)')
 
@@ -55,6 +61,11 @@ test test-all race: build
 	  wait $$rifttest || exit=1; wait $$server || exit=1; wait; \
 	  [ "$$RIFT_FULL" = 1 ] || find */ -name '*_test.go' -not -path '*/testdata/*' -exec awk -v long='$(LONG_ONLY)' "$$COUNT_LONG" {} +; \
 	  if [ -s $$skipped ]; then echo "NOT TESTED on this machine, $$(wc -l <$$skipped) tests:"; sort $$skipped; fi; exit $$exit
+
+# Lets CI compile for `race` while other tests wait.
+.PHONY: compile-race
+compile-race:
+	@CGO_ENABLED=1 $(GO) list $(LEAN_TOOLS) $(RACE_FLAGS) -export -test $(TESTED) >/dev/null
 
 # Counts the tests that call need.Full, and those of the packages in LONG_ONLY. It reads the source, since Go's cache hides skips.
 define COUNT_LONG
