@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"rift/cmd/internal/e2e"
+	"rift/harness/built"
 	"rift/harness/need"
 )
 
@@ -43,7 +44,8 @@ func TestAProgramOfOnesOwn(t *testing.T) {
 	need.Full(t)
 	e2e.NeedCluster(t)
 	bin := t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s", "-o", bin+"/", "./"+tickets+"/...")
+	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s", "-o", bin+"/")
+	build.Args = append(append(build.Args, built.GoFlags(t)...), "./"+tickets+"/...")
 	build.Dir, build.Env = repository, append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

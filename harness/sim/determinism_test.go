@@ -139,7 +139,8 @@ func TestALeakIsCaught(t *testing.T) {
 	if doneQuickly(t) {
 		return
 	}
-	p := load(t, build(t, "rift/cmd/node", "-overlay="+leakyOverlay(t)))
+	// With the scheduler of `make build`, the node's packages are already compiled.
+	p := load(t, buildWith(t, "rift/cmd/node", "go", "run", "./engine", "-schedule", t.TempDir(), "-overlay="+leakyOverlay(t)))
 	source := func() uint64 { return 0 }
 	if err := sim.ExportLeak(t.Context(), p, func() uint64 { return source() }); err != nil {
 		t.Fatal(err)

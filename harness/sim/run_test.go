@@ -25,11 +25,16 @@ import (
 
 // build compiles a program for the simulation, and returns it as bytes. They do not depend on the
 // commit, so load finds an unchanged program in its cache.
-func build(t testing.TB, pkg string, flags ...string) []byte {
+func build(t testing.TB, pkg string) []byte {
+	t.Helper()
+	return buildWith(t, pkg, "env", "GOOS=wasip1", "GOARCH=wasm", "go", "build", "-buildvcs=false")
+}
+
+// buildWith is like build, with a command that takes the flags of go build.
+func buildWith(t testing.TB, pkg string, command ...string) []byte {
 	t.Helper()
 	to := filepath.Join(t.TempDir(), "program.wasm")
-	c := exec.Command("go", append(append([]string{"build", "-trimpath", "-buildvcs=false", "-o", to}, flags...), pkg)...)
-	c.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
+	c := exec.Command(command[0], append(command[1:], "-trimpath", "-o", to, pkg)...)
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
