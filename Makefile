@@ -56,11 +56,9 @@ test: ## run the quick tests of every area, after each change
 test-all: ## run all tests at full length, including the slow kernel and Docker suites and the whole manual
 race: ## run the quick tests of the concurrent packages with the race detector
 
-# With the engine of an up-to-date build, the linters share the compiled packages of the tests.
-lint: ENGINE = $$([ ! $(BIN)/engine/go.mod -nt go.mod ] || echo -modfile=$(BIN)/engine/go.mod)
 lint: ## run vet, staticcheck, gofumpt and the comment width check, and check the types for macOS on arm64
-	$(GO) vet $(ENGINE) ./...
-	GOFLAGS="$$GOFLAGS $(ENGINE)" $(GO) tool staticcheck ./...
+	$(GO) vet ./...
+	$(GO) tool staticcheck ./...
 	$(GO) run ./cmd/internal/dev/typecheck darwin/arm64 ./cmd/rift ./cmd/clusterctl ./cmd/node
 	GOOS=linux GOARCH=arm64 $(GO) vet ./nemesis/vdso
 	staticcheck=$$($(GO) tool -n staticcheck) && for module in internal/stores harness/rifttest $(SCORE)/servers $(CONSENSUS)/servers; do \

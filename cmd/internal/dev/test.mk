@@ -16,6 +16,12 @@ LEAN_TOOLS   := '-toolexec=nice env GOMAXPROCS=1 GOGC=off GOMEMLIMIT=2GiB'
 SLOW_TESTS := $(E2E)/... ./cmd/riftcmd ./cmd/internal/dev/... ./harness ./harness/sim ./harness/sim/native ./node ./cmd/clusterctl \
   ./nemesis/... ./internal/search/... ./workloads ./reports/... ./cmd/... ./node/... ./internal/gitsync ./harness/...
 
+# At full length, these need the most CPU time, in this order. They run last instead: the other packages mostly wait, and CI lints
+# meanwhile.
+BUSY_TESTS := $(addprefix rift/cmd/,internal/dev/manual internal/e2e/soaks internal/e2e/simulation internal/e2e/commands \
+  internal/dev/changes internal/dev/verdicts internal/e2e/nodes internal/e2e/failures riftcmd internal/dev/score) \
+  rift/harness/sim rift/harness/sim/native rift/cmd/internal/dev/protocols rift/internal/search/commands
+
 # Packages that `test` does not even link: those whose tests are all long, the tools that measure Rift itself, and the optional
 # features of the reference node, which is complete.
 ALL_LONG    := cmd/rift|harness/internal/(docker|ssh)|cmd/internal/dev/(changes|protocols)
@@ -41,6 +47,7 @@ test test-all: ENGINE = $$([ ! -f $(BIN)/engine/go.mod ] || echo -modfile=$(BIN)
 test test-all: GO_TEST = $(GO) test $(LEAN_TOOLS) -p $(TEST_JOBS) -parallel $(PARALLEL)
 test test-all: export RIFT_SIM_QUICK := yes
 test test-all: TESTED = $(SLOW_TESTS) ./...
+test test-all: LAST = $(if $(FULL),$(BUSY_TESTS))
 test-all: export RIFT_FULL := 1
 race: GO_TEST = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test $(LEAN_TOOLS) $(RACE_FLAGS) -p $$(($(CORES) + 1))
 race: LINK = -linkmode=internal
@@ -55,6 +62,7 @@ test test-all race: build
 	  { $(RIFT) sim --nodes 1 --time 1ms --store $(BIN)/warm >/dev/null; rm -rf $(BIN)/warm; } & \
 	  $(MAKE) --no-print-directory -k systems; \
 	  packages=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(TESTED) $(LEAVE_OUT)) || exit 1; \
+	  packages="$$(grep -Fxv -e '' $(LAST:%=-e %) <<<"$$packages") $(LAST)"; \
 	  (cd harness/rifttest && PATH=$(abspath $(BIN)):$$PATH $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) .) & rifttest=$$!; \
 	  (cd internal/stores && $(GO_TEST) -vet=off -ldflags=-s $(TEST_FLAGS) ./server) & server=$$!; \
 	  $(GO_TEST) $(ENGINE) -vet=off -ldflags "-s $(LINK)" -timeout 70m $(TEST_FLAGS) $$packages; exit=$$?; \

@@ -32,7 +32,7 @@ func (*Snapshots) Run(context.Context, Job, bool, func(time.Duration), io.Writer
 // Distrust does nothing on this platform.
 func (*Snapshots) Distrust(string, io.Writer) {}
 
-// FreeUnused does nothing.
+// FreeUnused does nothing on this platform.
 func (*Snapshots) FreeUnused(time.Time) {}
 
 // Restores returns 0 on this platform.
