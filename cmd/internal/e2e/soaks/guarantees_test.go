@@ -93,6 +93,7 @@ func TestRenamedCopiesGiveTheSameTable(t *testing.T) {
 	}
 	table := func(workload, kinds string) string {
 		args := []string{"soak", file, "--cluster", "sim", "--store", t.TempDir(), "--name", "night", "--seed", "1", "--jobs", "1", "--runs", "30", "-w", workload, "--nemesis", kinds}
+		args = append(args, "--rate", "50", "-c", "2")
 		out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
 		record := recordOf(t, args, string(out))
 		if states := record.Enumeration.Counts(); err != nil || states.Tried() == 0 || states[crashstate.Unknown] > 0 {
