@@ -4,10 +4,12 @@ A script runs as root, in an empty directory, on a machine where nothing else us
 import ctypes, errno, fcntl, os, socket, struct, sys, traceback
 
 libc = ctypes.CDLL(None, use_errno=True)
+on_linux = sys.argv[2:] == ["linux"]
 
 os.chdir(sys.argv[1])
-if sys.argv[2:] == ["linux"]:  # in a new network namespace, the loopback interface is down
+if on_linux:  # in a new network namespace, the loopback interface is down
     os.closerange(3, 1024)  # the test may have inherited some, which would change the numbers of new ones
+    libc.sigsetmask(0)  # it may also have inherited blocked signals
     SIOCSIFFLAGS, IFF_UP = 0x8914, 1
     fcntl.ioctl(socket.socket(), SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
 

@@ -1,16 +1,23 @@
 """What a program finds out about its machine in /proc and /sys, and how it limits itself."""
 import ctypes, os, re, resource, socket, struct, uuid
-from common import attempt, c, group
+from common import attempt, c, group, on_linux
 
 
 def rows(path):
     return [line.split() for line in open(path)]
 
 
+def mount_table(path: str | int, column: int) -> list[list[str]]:
+    """Returns the rows of a table with mount points in a column. Linux's lack those that other programs may change between two reads."""
+    def stays(point: str) -> bool:
+        return point in ("/proc", "/sys", "/dev", "/dev/shm") or os.path.commonpath([point, os.getcwd()]) == point
+    return [row for row in rows(path) if not on_linux or stays(row[column])]
+
+
 @group
 def mounts():
-    short, long = rows("/proc/mounts"), rows("/proc/self/mountinfo")
-    yield {len(row) for row in short}, [row[1] for row in short] == [row[4] for row in long], short == rows("/proc/self/mounts")
+    short, long = mount_table("/proc/mounts", 1), mount_table("/proc/self/mountinfo", 4)
+    yield {len(row) for row in short}, [row[1] for row in short] == [row[4] for row in long], short == mount_table("/proc/self/mounts", 1)
     yield [row[2] for row in short] == [row[row.index("-") + 1] for row in long], {row[2] for row in short if row[1] == "/proc"}
     top = os.getcwd()  # Java finds a file's mount in this way
     while top != "/" and os.stat(os.path.dirname(top)).st_dev == os.stat(top).st_dev:
@@ -19,7 +26,8 @@ def mounts():
     device = os.stat("/dev/shm").st_dev
     yield [row[2] for row in long if row[4] == "/dev/shm"][-1] == f"{os.major(device)}:{os.minor(device)}"
     own = os.open("/proc/self", os.O_RDONLY)
-    yield [rows(os.open(name, os.O_RDONLY, dir_fd=own)) == rows("/proc/self/" + name) for name in ("mountinfo", "cgroup", "limits")]
+    yield mount_table(os.open("mountinfo", os.O_RDONLY, dir_fd=own), 4) == long
+    yield [rows(os.open(name, os.O_RDONLY, dir_fd=own)) == rows("/proc/self/" + name) for name in ("cgroup", "limits")]
 
 
 @group
