@@ -56,15 +56,16 @@ test: ## run the quick tests of every area, after each change
 test-all: ## run all tests at full length, including the slow kernel and Docker suites and the whole manual
 race: ## run the quick tests of the concurrent packages with the race detector
 
+# The linters are built here, since `go tool` ignores GOFLAGS and would compile the standard library again.
 lint: ## run vet, staticcheck, gofumpt and the comment width check, and check the types for macOS on arm64
-	$(GO) vet ./...
-	$(GO) tool staticcheck ./...
+	set -e; tools=$$(mktemp -d); trap 'rm -r $$tools' EXIT; \
+	  $(GO) build -ldflags=-s -o $$tools/ tool; \
+	  for module in . internal/stores harness/rifttest $(SCORE)/servers $(CONSENSUS)/servers; do \
+	    (cd $$module; $(GO) vet ./...; GOGC=400 $$tools/staticcheck ./...); done; \
+	  unformatted=$$($$tools/gofumpt -l $$(git ls-files -co --exclude-standard '*.go')); \
+	  if [ -n "$$unformatted" ]; then echo "not gofumpt'ed:"; echo "$$unformatted"; exit 1; fi
 	$(GO) run ./cmd/internal/dev/typecheck darwin/arm64 ./cmd/rift ./cmd/clusterctl ./cmd/node
 	GOOS=linux GOARCH=arm64 $(GO) vet ./nemesis/vdso
-	staticcheck=$$($(GO) tool -n staticcheck) && for module in internal/stores harness/rifttest $(SCORE)/servers $(CONSENSUS)/servers; do \
-	  (cd $$module && $(GO) vet ./... && $$staticcheck ./...) || exit 1; done
-	@unformatted=$$($(GO) tool gofumpt -l $$(git ls-files -co --exclude-standard '*.go')); \
-	  if [ -n "$$unformatted" ]; then echo "not gofumpt'ed:"; echo "$$unformatted"; exit 1; fi
 	$(GO) run ./cmd/internal/dev/style
 
 bugs: build ## show that every planted bug is found, and that the healthy node passes

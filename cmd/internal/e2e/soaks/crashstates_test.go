@@ -16,32 +16,26 @@ import (
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/harness/sim/native"
-	"rift/reports"
 )
 
-// enumerateStore tries the crash states of that store, one run after another, until done reports
-// true or none is left. It returns the last summary.
-func enumerateStore(t *testing.T, engine, mistake string, done func(*reports.Soak) bool) (string, *reports.Soak) {
-	t.Helper()
-	file := e2e.CrashStore(t, engine, mistake)
+// The soak is resumed after each run.
+func TestACorrectStoreRecoversFromAllCrashStates(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	file := e2e.CrashStore(t, "header", "none")
 	for runs := 1; ; runs++ {
 		args := []string{"soak", "--resume", "--store", filepath.Dir(file), "--name", "night", "--runs", fmt.Sprint(runs)}
 		if runs == 1 {
 			args = append(args, file, "--cluster", "sim", "--seed", "1", "--crash-states")
 		}
 		out, _, record := soaked(t, args)
-		if done(record) || record.Enumeration.Finished() {
-			return out, record
+		if record.Counts.Valid < len(record.Runs) {
+			t.Fatal(out)
 		}
-	}
-}
-
-func TestACorrectStoreRecoversFromAllCrashStates(t *testing.T) {
-	need.Full(t)
-	t.Parallel()
-	out, record := enumerateStore(t, "header", "none", func(s *reports.Soak) bool { return s.Counts.Valid < len(s.Runs) })
-	if record.Counts.Valid < len(record.Runs) || !strings.Contains(e2e.Details(t, out), "The store recovered from all") {
-		t.Error(out)
+		if record.Enumeration.Finished() {
+			e2e.InOrder(t, e2e.Details(t, out), "The store recovered from all")
+			return
+		}
 	}
 }
 
@@ -142,9 +136,9 @@ func TestCrashMistakesAreFound(t *testing.T) {
 			}
 			t.Parallel()
 			engine, mistake, _ := strings.Cut(name, " ")
-			if out, record := enumerateStore(t, engine, mistake, func(s *reports.Soak) bool { return s.Counts.Invalid > 0 }); record.Counts.Invalid == 0 {
-				t.Error(out)
-			}
+			file := e2e.CrashStore(t, engine, mistake)
+			e2e.ExpectUntil(t, filepath.Dir(file), e2e.ExitInvalid, " invalid  ",
+				"soak", file, "--cluster", "sim", "--seed", "1", "--crash-states", "--jobs", "1")
 		})
 	}
 }

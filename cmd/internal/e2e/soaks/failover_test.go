@@ -112,7 +112,7 @@ func TestASoakFindsTheWritesThatASlowFailoverLoses(t *testing.T) {
 	store := t.TempDir()
 	out, exit, record := soaked(t, []string{
 		"soak", standbyStore(t, true), "--cluster", "sim", "--nemesis", "partition,pause", "-w", "durability", "--run-time", "4s", "--runs", "1",
-		"--seed", "1", "--store", store, "--name", "night",
+		"--rate", "20", "-c", "4", "--seed", "1", "--store", store, "--name", "night",
 	})
 	if exit != e2e.ExitInvalid || record.Runs[0].Outcome != reports.OutcomeInvalid || !record.Runs[0].Repeated || !strings.Contains(out, "Lost write after a network fault") {
 		t.Fatalf("exit %d\n%s", exit, out)

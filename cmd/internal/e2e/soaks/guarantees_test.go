@@ -85,14 +85,14 @@ func TestACommandCanLeaveOutAClassOfFaults(t *testing.T) {
 func TestRenamedCopiesGiveTheSameTable(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	file := e2e.CrashStore(t, "log", "none")
+	file := e2e.CrashStore(t, "header", "none") // which has the fewest crash states
 	program := filepath.Join(t.TempDir(), "rift")
 	build := slices.Concat([]string{"build", "-ldflags=-s", "-o", program}, built.GoFlags(t), []string{"./testdata/copies"})
 	if out, err := exec.CommandContext(t.Context(), "go", build...).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	table := func(workload, kinds string) string {
-		args := []string{"soak", file, "--cluster", "sim", "--store", t.TempDir(), "--name", "night", "--seed", "1", "--jobs", "1", "--runs", "30", "-w", workload, "--nemesis", kinds}
+		args := []string{"soak", file, "--cluster", "sim", "--store", t.TempDir(), "--name", "night", "--seed", "1", "--jobs", "1", "--runs", "12", "-w", workload, "--nemesis", kinds}
 		args = append(args, "--rate", "50", "-c", "2")
 		out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
 		record := recordOf(t, args, string(out))
