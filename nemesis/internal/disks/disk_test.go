@@ -61,6 +61,28 @@ func TestPowerTakesWhatWasNotSynced(t *testing.T) {
 	}
 }
 
+// An impatientCluster kills nothing once its context has ended, like one in Docker.
+type impatientCluster struct{ *faulttest.DiskCluster }
+
+func (c impatientCluster) Kill(ctx context.Context, node string) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return c.DiskCluster.Kill(ctx, node)
+}
+
+// The main phase ends just when the fault has picked its nodes.
+func TestAPowerFailureThatHasBegunIsCompleted(t *testing.T) {
+	c := impatientCluster{faulttest.NewDiskCluster(t, 3)}
+	f := faulttest.MakeFault(t, Power, history.PlannedFault{Target: fault.All})
+	ctx, end := context.WithCancel(t.Context())
+	defer end()
+	e, err := f.Inject(fault.OnPicked(ctx, func([]string) { end() }), c, faulttest.Random())
+	if err != nil || ctx.Err() == nil || !e.Proven || len(e.Nodes) != 3 {
+		t.Errorf("%v: %+v", err, e)
+	}
+}
+
 // halfDisks is a cluster in which one disk is not available.
 type halfDisks struct{ *faulttest.DiskCluster }
 

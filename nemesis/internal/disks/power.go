@@ -116,6 +116,9 @@ func (o outage) used() bool {
 	return o.writes >= fewWrites || o.writes > 0 && len(o.elsewhere) == 0 && (!o.wasDown || o.lost.Bytes() > 0)
 }
 
+// outageTime bounds how long it may take to cut the power of real nodes.
+const outageTime = time.Minute
+
 // Inject cuts the power of all nodes at the same instant. It kills the processes itself, because
 // the cluster would be too slow. A node that is already down loses what its last process had not
 // synced, and remains held by the fault that stopped it.
@@ -129,6 +132,12 @@ func (f *power) Inject(ctx context.Context, c fault.Cluster, r *rand.Rand) (hist
 	for _, h := range fault.Take(c, slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !fault.CanHit(ctx, c, node) }), f.planned.ID, "down", r) {
 		f.down = append(f.down, h.Node)
 		outages = append(outages, outage{host: h, seed: fault.DrawSeed(r), keep: f.keep})
+	}
+	if len(outages) > 0 && outages[0].host.PID != 0 {
+		// This takes time on real nodes. They are not left halfway if the main phase ends.
+		var cancel context.CancelFunc
+		ctx, cancel = sched.WithTimeout(context.WithoutCancel(ctx), outageTime)
+		defer cancel()
 	}
 	if len(outages) > 0 {
 		err = f.fail(ctx, c, outages)
