@@ -20,7 +20,7 @@ func inVirtualTime(t *testing.T, tune func(*Config), test func(*testCluster)) {
 	t.Helper()
 	bubble.Test(t, func(t *testing.T) {
 		t.Cleanup(func() { time.Sleep(time.Minute) }) // for the last timeouts of stopped nodes
-		test(newClusterOn(t, &memorySockets{listeners: make(map[string]*bufconn.Listener)}, 3, tune))
+		test(newClusterOn(t, newMemorySockets(), 3, tune))
 	})
 }
 
@@ -42,6 +42,10 @@ func (loopback) dial(ctx context.Context, address string) (net.Conn, error) {
 type memorySockets struct {
 	mu        sync.Mutex
 	listeners map[string]*bufconn.Listener
+}
+
+func newMemorySockets() *memorySockets {
+	return &memorySockets{listeners: make(map[string]*bufconn.Listener)}
 }
 
 func (m *memorySockets) listen(string) (net.Listener, error) {

@@ -211,6 +211,7 @@ func (n *Node) Transfer(ctx context.Context, to string) error {
 		last, _ := n.transport.contacts.with(v.ID)
 		switch {
 		case string(v.ID) == n.config.ID || last.term != term || time.Since(last.sent) > n.config.HeartbeatTimeout:
+		case n.transport.failed.has(v.ID, term):
 		case string(v.ID) == to:
 			best = &all[i]
 		case to == "" && (best == nil || last.lastLog > bestLog):
@@ -223,10 +224,11 @@ func (n *Node) Transfer(ctx context.Context, to string) error {
 	case to == n.config.ID:
 		return nil
 	case best == nil:
-		return kv.Definite(kv.CodeNoQuorum, "the requested voter, or every other voter, is unreachable")
+		return kv.Definite(kv.CodeNoQuorum, "the requested voter, or every other voter, is unreachable or still catching up")
 	}
 	n.logger.Info("transferring leadership", "to", best.ID)
 	if err := settle(ctx, n.raft.LeadershipTransferToServer(best.ID, best.Address)); err != nil {
+		n.transport.failed.add(best.ID, logEnd{term, n.raft.LastIndex()})
 		return kv.Indefinite(kv.CodeTimeout, "transfer leadership to %s: %v", best.ID, err)
 	}
 	n.trace.transferred(best.ID)

@@ -20,6 +20,7 @@ type transport struct {
 	*wire.Transport
 	contacts contacts
 	probes   probes
+	failed   failedTransfers
 	log      ownLog // nil if entries are durable before they are sent
 	// waits, and reports whether a message of the given term is to be sent again; nil: never
 	retry atomic.Pointer[func(to raft.Server, term uint64) bool]
@@ -69,7 +70,12 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 		err := t.appendOnce(id, target, args, resp)
 		if err == nil && t.log != nil && len(args.Entries) > 0 {
 			// Raft may commit on this answer, and counts on our own copy too.
-			return t.log.AwaitDurable(args.Entries[len(args.Entries)-1].Index)
+			if err := t.log.AwaitDurable(args.Entries[len(args.Entries)-1].Index); err != nil {
+				return err
+			}
+		}
+		if err == nil && resp.Success {
+			t.failed.replicated(id, args.PrevLogEntry+uint64(len(args.Entries)))
 		}
 		if err == nil || args.PrevLogEntry == 0 || timedOut(err) {
 			return err
