@@ -36,7 +36,8 @@ func TestAWrittenPlanRunsAsWrittenOrIsNotValid(t *testing.T) {
 		if err := os.WriteFile(plan, []byte(c.plan), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		args := []string{"sim", "--plan", plan, "--keep-quorum=" + c.quorum, "--time", "2s", "--rate", "300", "--seed", "1", "--store", t.TempDir()}
+		// If n1 is the leader, operations succeed again only after a failover.
+		args := []string{"sim", "--plan", plan, "--keep-quorum=" + c.quorum, "--time", "5s", "--rate", "100", "--seed", "1", "--store", t.TempDir()}
 		if code, out, errOut := e2e.Rift(t, args...); code != c.code {
 			t.Errorf("%s: exit code %d, want %d\n%s%s", c.plan, code, c.code, out, errOut)
 		} else {
