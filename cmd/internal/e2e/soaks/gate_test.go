@@ -48,9 +48,10 @@ func TestTheGateStopsABadChangeAndRepeatsItsFailure(t *testing.T) {
 	for _, bugs := range []string{"no-fsync", "watch-gap,lease-leak"} {
 		store := t.TempDir()
 		latest := func() string { return e2e.Read(t, filepath.Join(store, "latest", history.HistoryFile)) }
-		out := gate(t, store, e2e.ExitInvalid, "--bug", bugs, "--jobs", "3")
+		// With several jobs, a later run may fail sooner, and be listed first.
+		gate(t, store, e2e.ExitInvalid, "--bug", bugs, "--jobs", "3")
 		first := latest()
-		gate(t, store, e2e.ExitInvalid, "--bug", bugs, "--jobs", "1")
+		out := gate(t, store, e2e.ExitInvalid, "--bug", bugs, "--jobs", "1")
 		record, err := reports.ReadSoak(filepath.Join(store, "chaos"))
 		if err != nil || latest() != first || record.Counts.Invalid != 1 || record.Runs[len(record.Runs)-1].Outcome != reports.OutcomeInvalid {
 			t.Fatalf("%s: with one job, the gate does not end with the same failure: %v", bugs, err)
