@@ -85,7 +85,7 @@ func TestACommandCanLeaveOutAClassOfFaults(t *testing.T) {
 func TestRenamedCopiesGiveTheSameTable(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	file := e2e.CrashStore(t, "header", "none") // which has the fewest crash states
+	file := e2e.CrashStore(t, "header", "none") // a simple engine, to keep both soaks short
 	program := filepath.Join(t.TempDir(), "rift")
 	build := slices.Concat([]string{"build", "-ldflags=-s", "-o", program}, built.GoFlags(t), []string{"./testdata/copies"})
 	if out, err := exec.CommandContext(t.Context(), "go", build...).CombinedOutput(); err != nil {
