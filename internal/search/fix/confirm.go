@@ -30,6 +30,7 @@ type Comparison struct {
 	Subject Subject
 	Run     *history.Run
 	Wanted  []finding.Want // the failures of the run
+	Shrunk  bool           // the run is the minimal one for a failure
 	New     trial.Build
 	Command []string     // that runs the new build, if one was given
 	Old     *trial.Build // nil if the build that the run tested is gone
@@ -161,6 +162,8 @@ func (c *Comparison) print(t *test, result Result) {
 	case result.Outcome != Unknown || t.results[tally.Untested] > t.OfBuild.Passed():
 	case t.OfControl.Failed > 0 && t.OfControl.Failed < tally.Proof:
 		fmt.Fprintf(p.Out, "at this rate, --times %d should settle it; a shrunk run may need fewer\n", 2*tally.Proof*t.OfBuild.All()/t.OfControl.Failed)
+	case t.OfControl.Tries > 0 && t.OfControl.Failed == 0 && c.Shrunk:
+		fmt.Fprintf(p.Out, "the run is already shrunk; with --times %d, the old build may fail often enough\n", 10*t.OfControl.Tries)
 	case t.OfControl.Tries > 0 && t.OfControl.Failed == 0:
 		suggest("a shrunk run may fail more often: ", c.Run.Test.OnHosts("shrink", c.Run.Dir)...)
 	}

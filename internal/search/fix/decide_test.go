@@ -108,3 +108,16 @@ func TestAFixMustSurviveAFaultInItsWork(t *testing.T) {
 		t.Errorf("as a regression test: %s, %q", got, why)
 	}
 }
+
+func TestAShrunkRunNeedsMoreTriesNotMoreShrinking(t *testing.T) {
+	for shrunk, want := range map[bool]string{false: "rift shrink run", true: "--times 200"} {
+		var out strings.Builder
+		counted := compare(t, history.Simulated, "p", "p", 1)
+		counted.Pool.Out = &out
+		c := Comparison{Run: &history.Run{Dir: "run"}, Shrunk: shrunk}
+		c.print(counted, counted.result(t.Context(), 0))
+		if got := out.String(); !strings.Contains(got, want) || shrunk && strings.Contains(got, "rift shrink") {
+			t.Errorf("shrunk %t: want the advice %q in\n%s", shrunk, want, got)
+		}
+	}
+}

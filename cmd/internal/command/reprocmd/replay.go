@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -153,7 +154,9 @@ func (a app) replay(ctx context.Context, dir string, o replayFlags) error {
 	if change.As, change.Adopt = o.as, regression.AdoptArgs(run, o.program); o.timesGiven {
 		change.Tries = o.times
 	}
-	change.Wanted = finding.ToFix(run, judge.Run(ctx, run, spec.Workload))
+	report := judge.Run(ctx, run, spec.Workload)
+	change.Wanted = finding.ToFix(run, report)
+	change.Shrunk = slices.ContainsFunc(finding.Of(run, report), func(f finding.Failure) bool { return f.Minimal && f.Shrunk == finding.Itself })
 	pattern, err := replay.Pattern(run)
 	if err != nil {
 		return err
