@@ -200,7 +200,7 @@ func (a *adoption) guard(ctx context.Context, file string, wanted []finding.Want
 	if err != nil {
 		return c, err
 	}
-	c = Case{Doc: "Fixed: " + prose.Lead(a.report.Reason), Test: plain(s.Renew(t)), Fixed: wanted, Tries: maxTries, Bug: bug}
+	c = Case{Doc: "Guards against: " + prose.Lead(a.report.Reason), Test: plain(s.Renew(t)), Fixed: wanted, Tries: maxTries, Bug: bug}
 	c.Test.SystemFile = file
 	if rate.Failed > 0 {
 		c.Tries = min(max(shrink.CleanRuns(rate.Failed, rate.Tries), minTries), maxTries)
