@@ -58,6 +58,12 @@ func newPair(t testing.TB) netspace.Stream {
 			return up("eth0")
 		}))
 	}
+	// A new link may lose its first ARP request. Packets then wait a second for the next one, and
+	// later packets overtake them. A refused connection shows that the link is ready.
+	probe := netspace.Probe{From: netspace.Path(names[0]), To: netip.AddrPortFrom(two, 1)}
+	if o := netspace.Try(t.Context(), []netspace.Probe{probe}, time.Minute)[0]; !o.Answered {
+		t.Fatalf("the namespaces do not reach each other: %+v", o)
+	}
 	return netspace.Stream{From: netspace.Path(names[0]), To: netspace.Path(names[1]), Address: two, Packets: 10, Size: 64}
 }
 
