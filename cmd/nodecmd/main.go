@@ -20,10 +20,16 @@ func Main(args []string) {
 	if os.Getenv("GOGC") == "" {
 		boundGarbage()
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	code := Run(ctx, node.LocalHost(), args, os.Stdout, os.Stderr)
-	stop()
-	os.Exit(code)
+	// The goroutine of signal.NotifyContext would end with the node, and hide one that has leaked.
+	ctx, stop := context.WithCancel(context.Background())
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	go func() {
+		for range signals {
+			stop()
+		}
+	}()
+	os.Exit(Run(ctx, node.LocalHost(), args, os.Stdout, os.Stderr))
 }
 
 // Garbage may grow to garbageShare percent of the live heap before a collection, and at least to

@@ -27,6 +27,9 @@ func TestMain(m *testing.M) {
 	switch os.Getenv(roleVariable) {
 	case "program":
 		Main(os.Args[1:])
+	case "leaky program":
+		leakOnSignal()
+		Main(os.Args[1:])
 	case "node":
 		os.Exit(Run(context.Background(), node.LocalHost(), os.Args[1:], os.Stdout, os.Stderr))
 	}

@@ -27,15 +27,17 @@ func Terminated(ctx context.Context) (context.Context, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, stop := context.WithCancel(ctx)
+	terminated, stop := context.WithCancel(ctx)
 	go func() {
-		defer stop()
 		select {
 		case <-m.stop:
 		case <-ctx.Done():
 		}
+		stop()
+		// Ending now would hide a leak from a program that counts its goroutines.
+		<-ctx.Done()
 	}()
-	return ctx, nil
+	return terminated, nil
 }
 
 // Listen listens at an address of the form IP:port.
