@@ -280,7 +280,7 @@ func newClusterOn(t *testing.T, s sockets, n int, tune func(*Config)) *testClust
 	return c
 }
 
-// add starts a node that the cluster did not have.
+// add starts a node that the cluster did not have. If it has nobody to join, it founds a cluster.
 func (c *testCluster) add(config Config) *Node {
 	c.t.Helper()
 	if c.tune != nil {
@@ -289,6 +289,9 @@ func (c *testCluster) add(config Config) *Node {
 	c.ids = append(c.ids, config.ID)
 	c.configs[config.ID] = config
 	n := c.start(config.ID)
+	if len(config.Join) == 0 {
+		nodetest.Found(c.t, n.Init)
+	}
 	config.HTTPAddr, config.RaftAddr = n.config.HTTPAddr, n.config.RaftAddr
 	c.configs[config.ID] = config
 	return n

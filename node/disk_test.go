@@ -74,6 +74,9 @@ func newClusterWithDisks(t *testing.T, free []atomic.Uint64) *testCluster {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if i == 0 {
+			nodetest.Found(t, n.Init)
+		}
 		c.configs[config.ID], c.nodes[config.ID], c.ids = *n.config, n, append(c.ids, config.ID)
 		t.Cleanup(func() { c.crash(config.ID) })
 		c.awaitReady(config.ID)

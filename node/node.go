@@ -47,9 +47,9 @@ type Node struct {
 	drain  time.Duration // drainTimeout, except in tests
 }
 
-// Start starts a node. It listens, opens and checks its storage, and bootstraps a cluster if it has
-// neither data nor an address to join. Problems that only appear later, such as a refused join, are
-// reported by [Node.Failed].
+// Start starts a node. It listens, and opens and checks its storage. A node without data then waits
+// until it has joined a cluster, or until [Node.Init] founds one. Problems that only appear later,
+// such as a refused join, are reported by [Node.Failed].
 func Start(config Config, host Host, logger *slog.Logger) (_ *Node, err error) {
 	if err := config.Validate(); err != nil {
 		return nil, err

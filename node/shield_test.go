@@ -105,6 +105,9 @@ func startNode(t *testing.T, config Config) *Node {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if len(config.Join) == 0 {
+		nodetest.Found(t, n.Init)
+	}
 	t.Cleanup(func() { n.stop() })
 	return n
 }
@@ -277,6 +280,9 @@ func TestAnEncryptedClusterOutlivesItsLeader(t *testing.T) {
 		n, err := Start(config, network.host(id), nodetest.Logger(t))
 		if err != nil {
 			t.Fatal(err)
+		}
+		if len(config.Join) == 0 {
+			nodetest.Found(t, n.Init)
 		}
 		t.Cleanup(func() { n.stop() })
 		nodes[id] = n

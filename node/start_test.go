@@ -39,6 +39,7 @@ func onDisk(t *testing.T, config Config, f func(c *testCluster)) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	nodetest.Found(t, n.Init)
 	c := &testCluster{t: t, net: newTestNetwork(t, loopback{}), configs: map[string]Config{"n1": *n.config}, nodes: map[string]*Node{"n1": n}, ids: []string{"n1"}}
 	c.awaitReady("n1")
 	f(c)

@@ -44,6 +44,7 @@ func traced(t *testing.T, trace bool) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	nodetest.Found(t, n.Init)
 	nodetest.Await(t, "the node leads", func() bool { return n.node.Leading() && strings.Contains(log.String(), "msg=registered") })
 	for _, r := range []struct{ method, path string }{{"PUT", "/v1/kv/city"}, {"POST", "/v1/snapshot"}} {
 		request, err := http.NewRequestWithContext(t.Context(), r.method, "http://"+n.HTTPAddr()+r.path, strings.NewReader("Paris"))

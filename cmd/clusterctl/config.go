@@ -22,7 +22,7 @@ import (
 type config struct {
 	dataDir  string // absolute
 	binPath  string // absolute; the node's program, or the directory that has it as "node"
-	leader   string // alias of the node that bootstraps the cluster; later, any node may be the leader
+	leader   string // alias of the node that founds the cluster; later, any node may be the leader
 	replicas []replica
 	flags    []string // further flags for all nodes
 
@@ -199,7 +199,7 @@ func (c *config) aliases() []string {
 	return lists.Map(c.replicas, func(r replica) string { return r.alias })
 }
 
-// founder returns the node that bootstraps the cluster.
+// founder returns the node that founds the cluster.
 func (c *config) founder() replica {
 	return c.replicas[slices.Index(c.aliases(), c.leader)]
 }

@@ -76,9 +76,9 @@ func (r replica) start(program string, flags []string) (*launch, error) {
 	return l, nil
 }
 
-// awaitReady waits until the node can serve requests. The error has the reason, and a line of the
-// log.
-func (l *launch) awaitReady(ctx context.Context, c *client) error {
+// await calls ready until it succeeds, or the node exits. The error has the reason, and a line of
+// the log.
+func (l *launch) await(ctx context.Context, ready func() error) error {
 	defer l.process.close()
 	reason := errors.New("the node has not been probed yet")
 	for {
@@ -87,7 +87,7 @@ func (l *launch) awaitReady(ctx context.Context, c *client) error {
 			_ = os.Remove(l.pidFile())
 			return fmt.Errorf("%s: the node exited (%s)%s", l.alias, l.command.ProcessState, l.logExcerpt())
 		}
-		err := c.ready(ctx, l.replica)
+		err := ready()
 		if err == nil {
 			return nil
 		}

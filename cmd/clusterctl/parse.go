@@ -76,7 +76,7 @@ var (
 	clusterType = yamlconf.Object("a mapping with at least leader and cluster", []yamlconf.Field[config]{
 		stringField("data_dir", dataDirWhat, func(c *config) *string { return &c.dataDir }),
 		stringField("bin_path", binPathWhat, func(c *config) *string { return &c.binPath }),
-		stringField("leader", "the alias of the node that bootstraps the cluster", func(c *config) *string { return &c.leader }).Required(),
+		stringField("leader", "the alias of the node that founds the cluster", func(c *config) *string { return &c.leader }).Required(),
 		yamlconf.NewField("cluster", nodesType, func(c *config, v []replica) { c.replicas = v }, "").Required(),
 		yamlconf.NewField("flags", flagsType, func(c *config, v []string) { c.flags = v }, ""),
 		stringField("ca_file", caFileWhat, func(c *config) *string { return &c.caFile }),

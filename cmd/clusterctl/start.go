@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -24,8 +26,8 @@ func (a *app) startCommand() *cobra.Command {
 		Use:   "start [ALIAS...]",
 		Short: "Start the nodes, and wait until they are ready",
 		Long: `Start launches all nodes in the configuration, or the named ones, and waits until each can serve reads and writes. The
-node named as leader starts first. If no node has data, it bootstraps the cluster and the others join. Nodes that have
-data keep it. The nodes keep running after clusterctl exits.
+first start founds the cluster on the node named as leader, and the others join. Later, nodes that have data keep it,
+and a node that has lost its data joins again. The nodes keep running after clusterctl exits.
 
 A node is never started twice: without names, running nodes are skipped, and naming a running node is an error. If a
 node does not become ready, the error quotes its log.
@@ -114,25 +116,47 @@ func (a *app) start(ctx context.Context, c *config, names []string) error {
 	if c.sharded() {
 		return a.launch(ctx, c, program, nodes)
 	}
-	isLeader := func(r replica) bool { return r.alias == c.leader }
-	if c.founderIsAlone() && slices.ContainsFunc(nodes, isLeader) {
-		if err := a.launch(ctx, c, program, []replica{c.founder()}); err != nil {
+	isNew, err := c.isNew()
+	if err != nil {
+		return err
+	}
+	if isNew {
+		if nodes, err = a.startFounder(ctx, c, program, nodes); err != nil {
 			return err
 		}
-		nodes = slices.DeleteFunc(nodes, isLeader)
 	}
-	if !c.founder().hasData() && c.founderIsAlone() {
-		return fmt.Errorf("there is no cluster to join yet: also start %s, which bootstraps it", c.leader)
+	if err := c.markFounded(); err != nil {
+		return err
 	}
 	return a.launch(ctx, c, program, nodes)
 }
 
-// founderIsAlone reports whether no node other than the configured leader has data. That node can
-// then become ready on its own, and bootstraps the cluster if it has no data either. If only the
-// others have data, it has lost its own, and must join them instead of bootstrapping a second
-// cluster.
-func (c *config) founderIsAlone() bool {
-	return !slices.ContainsFunc(c.replicas, func(r replica) bool { return r.alias != c.leader && r.hasData() })
+// startFounder founds a new cluster on the configured leader, which it starts if that is among the
+// nodes. It returns the other nodes.
+func (a *app) startFounder(ctx context.Context, c *config, program string, nodes []replica) (others []replica, err error) {
+	founder, client := c.founder(), c.client(probeTimeout)
+	if !slices.Contains(nodes, founder) {
+		if err := c.foundIfWaiting(ctx, client); err != nil {
+			return nil, fmt.Errorf("there is no cluster to join yet: also start %s, which founds it (%w)", c.leader, err)
+		}
+		return nodes, nil
+	}
+	l, err := founder.start(program, c.flagsOf(founder))
+	if err != nil {
+		return nil, fmt.Errorf("%s: start: %w", founder.alias, err)
+	}
+	fmt.Fprintf(a.out, "%s: started as process %d\n", founder.alias, l.process.pid)
+	err = l.await(ctx, func() error {
+		if err := c.foundIfWaiting(ctx, client); err != nil {
+			return err
+		}
+		return client.ready(ctx, founder)
+	})
+	if err != nil {
+		return nil, err
+	}
+	fmt.Fprintf(a.out, "%s: ready at %s://%s\n", founder.alias, client.scheme, founder.http)
+	return slices.DeleteFunc(nodes, func(r replica) bool { return r == founder }), nil
 }
 
 // notRunning returns those of the named nodes that do not run, the leader first. It returns an
@@ -178,7 +202,7 @@ func (a *app) launch(ctx context.Context, c *config, program string, nodes []rep
 			continue
 		}
 		fmt.Fprintf(a.out, "%s: started as process %d\n", r.alias, l.process.pid)
-		waiting.Go(func() { errs[i] = l.awaitReady(ctx, client) })
+		waiting.Go(func() { errs[i] = l.await(ctx, func() error { return client.ready(ctx, r) }) })
 	}
 	waiting.Wait()
 	for i, r := range nodes {
@@ -208,9 +232,9 @@ func (c *config) flagsOf(r replica) []string {
 }
 
 // joinFrom returns the addresses at which a node asks to join, the leader of the configuration
-// first. For the node that may bootstrap the cluster, there are none.
+// first. That node has none while the cluster is new, since the others do not run yet.
 func (c *config) joinFrom(r replica) []string {
-	if r.alias == c.leader && c.founderIsAlone() {
+	if _, err := os.Stat(c.foundedFile()); r.alias == c.leader && errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	var addresses []string

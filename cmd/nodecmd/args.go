@@ -15,21 +15,23 @@ const usage = `node runs one member of a replicated key-value store.
 
 Usage:
   node -id ID -haddr HOST:PORT -raddr HOST:PORT [flags] DATA_DIR
+  node init HOST:PORT                     found a new cluster on a running node, once
   node gateway -haddr IP:PORT ...         run a proxy for a cluster or for shards
   node restore -from FILE ... DATA_DIR    create a new cluster's data directory from a backup
   node verify DATA_DIR                    check the data of a stopped node
   node from-etcd SNAPSHOT BACKUP          convert an etcd snapshot to a backup
   node to-etcd BACKUP SNAPSHOT            convert a backup to an etcd snapshot
 
-A node with an empty data directory bootstraps a new cluster or, with -join, joins an existing one.
+A node without data waits until it has joined a cluster through -join, or 'node init' founds one.
 A node that has data resumes from it, with or without -join.
 Each subcommand has its own help, such as 'node gateway -help'.
 %s
 Planted bugs:
 %s
 Examples:
-  node -id n1 -haddr 127.0.0.1:8001 -raddr 127.0.0.1:9001 data/n1
+  node -id n1 -haddr 127.0.0.1:8001 -raddr 127.0.0.1:9001 -join 127.0.0.1:8002 data/n1
   node -id n2 -haddr 127.0.0.1:8002 -raddr 127.0.0.1:9002 -join 127.0.0.1:8001 data/n2
+  node init 127.0.0.1:8001
   curl -X PUT  127.0.0.1:8002/v1/kv/city -d Paris
   curl         127.0.0.1:8001/v1/kv/city
 `
@@ -55,9 +57,9 @@ func (l *commandLine) flags() flagTable {
 			{"id ID", &c.ID, "name of the node, unique in the cluster"},
 			{"haddr HOST:PORT", &c.HTTPAddr, "address for HTTP and gRPC; advertised to other nodes, so not 0.0.0.0"},
 			{"raddr HOST:PORT", &c.RaftAddr, "address for Raft; also advertised"},
-			{"join ADDR,...", list(&c.Join), "HTTP addresses of members of the cluster to join"},
+			{"join ADDR,...", list(&c.Join), "HTTP addresses of the cluster's nodes, which a node without data asks to admit it; may include its own"},
 			{"learner", &c.Learner, "join as a non-voter; POST /v1/members/ID/promote makes it a voter"},
-			{"cluster-id ID", &c.ClusterID, "refuse to be in any other cluster (default: learned when joining, random when bootstrapping)"},
+			{"cluster-id ID", &c.ClusterID, "refuse to be in any other cluster (default: learned when joining, random when founding)"},
 		}},
 		{"Storage flags", []option{
 			{"inmem", &c.InMemory, "keep everything in memory; nothing survives a restart"},

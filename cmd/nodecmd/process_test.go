@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -94,6 +95,9 @@ func (how launching) launch(t testing.TB, args ...string) *process {
 	}
 	select {
 	case p.http = <-started:
+		if !slices.Contains(args, "-join") {
+			p.request(http.MethodPost, "/v1/init", "") // a failure shows in the test's own requests
+		}
 	case <-p.gone:
 	case <-time.After(how.patience):
 		t.Fatalf("it neither starts nor ends:\n%s", p.errors.String())

@@ -23,6 +23,9 @@ func Run(ctx context.Context, host node.Host, args []string, stdout, stderr io.W
 		if args[0] == "gateway" {
 			return gatewayTool(ctx, stderr).runTool(host, args, stdout, stderr)
 		}
+		if args[0] == "init" {
+			return initTool(ctx).runTool(host, args, stdout, stderr)
+		}
 		if t, ok := tools[args[0]]; ok {
 			return t().runTool(host, args, stdout, stderr)
 		}

@@ -127,17 +127,21 @@ func TestHelpShowsDefaultsAndFitsATerminal(t *testing.T) {
 }
 
 // A node serves until it is told to stop, and then ends with exit code 0; a second start finds the
-// data.
+// data, and a second init keeps it.
 func TestANodeRunsUntilItIsStopped(t *testing.T) {
 	dir, started := t.TempDir(), regexp.MustCompile(`"msg":"started".*"http":"([^"]+)"`)
 	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-	for _, request := range []struct{ method, body, want string }{{"PUT", "kept", `"revision":1`}, {"GET", "", `"value":"kept"`}} {
+	for _, request := range []struct{ init, method, body, want string }{
+		{"founded the cluster ", "PUT", "kept", `"revision":1`},
+		{"the cluster exists already", "GET", "", `"value":"kept"`},
+	} {
 		ctx, stop := context.WithCancel(context.Background())
 		var errs syncBuffer
 		ended := make(chan int, 1)
 		args := []string{"-id=n1", "-haddr=127.0.0.1:0", "-raddr=127.0.0.1:0", "-heartbeat-timeout=100ms", "-election-timeout=100ms", "-lease-timeout=100ms", "-log-format=json", dir}
 		go func() { ended <- Run(ctx, node.LocalHost(), args, io.Discard, &errs) }()
 		var answer string
+		var founded strings.Builder
 		for deadline := time.Now().Add(30 * time.Second); !strings.Contains(answer, request.want); time.Sleep(10 * time.Millisecond) {
 			if time.Now().After(deadline) {
 				t.Fatalf("%s answers %s\n%s", request.method, answer, errs.String())
@@ -145,6 +149,11 @@ func TestANodeRunsUntilItIsStopped(t *testing.T) {
 			logged := started.FindStringSubmatch(errs.String())
 			if logged == nil {
 				continue
+			}
+			if founded.Len() == 0 {
+				if code := Run(ctx, node.LocalHost(), []string{"init", logged[1]}, &founded, &founded); code != 0 || !strings.HasPrefix(founded.String(), request.init) {
+					t.Errorf("init: exit %d: %s", code, &founded)
+				}
 			}
 			r, err := http.NewRequest(request.method, fmt.Sprintf("http://%s/v1/kv/x", logged[1]), strings.NewReader(request.body))
 			if err != nil {

@@ -19,7 +19,7 @@ type tool struct {
 	run   func(host node.Host, f *flag.FlagSet, args []string, stdout io.Writer) error
 }
 
-// tools are the subcommands other than the gateway. They are built on demand, since every rift
+// tools are the subcommands that need no context. They are built on demand, since every rift
 // command links this package.
 var tools = map[string]func() tool{"restore": restoreTool, "verify": verifyTool}
 

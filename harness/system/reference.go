@@ -18,6 +18,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/forming"
+	"rift/internal/base/sched"
 	"rift/nemesis"
 )
 
@@ -102,8 +103,8 @@ func (Reference) Options() []history.Option {
 // PeerPort returns the raft port.
 func (Reference) PeerPort() uint16 { return referenceRaft }
 
-// Launch returns how to start a node. The first node bootstraps the cluster, and the others join
-// it. A node that has data resumes from it.
+// Launch returns how to start a node. [Reference.Missing] founds the cluster on the first node,
+// and the others join it. A node that has data resumes from it.
 func (s Reference) Launch(n harness.Node, all []harness.Node, t history.Test) (harness.Launch, error) {
 	var join []string
 	if n.Name != all[0].Name {
@@ -185,9 +186,38 @@ func (s Reference) Form(ctx context.Context, all []harness.Node) error {
 	return forming.Wait(ctx, func(ctx context.Context) string { return s.Missing(ctx, all) })
 }
 
-// Missing returns why the nodes are not a working cluster yet, or "" if they are.
+// Missing returns why the nodes are not a working cluster yet, or "" if they are. If none of them
+// has any data, it asks the first to found the cluster.
 func (s Reference) Missing(ctx context.Context, all []harness.Node) string {
-	return forming.Probe{View: s.View, Serves: s.serves}.Missing(ctx, all)
+	return s.missing(ctx, all, s.serves)
+}
+
+// missing is like Missing, with the function that checks whether a node serves.
+func (s Reference) missing(ctx context.Context, all []harness.Node, serves func(context.Context, harness.Node) error) string {
+	what := forming.Probe{View: s.View, Serves: serves}.Missing(ctx, all)
+	if what == "" {
+		return ""
+	}
+	if err := s.found(ctx, all); err != nil {
+		return fmt.Sprintf("%s did not found the cluster: %v", all[0].Name, err)
+	}
+	return what
+}
+
+// found asks the first node to found the cluster, if every node reports that it belongs to none.
+// The first node of an older build founds the cluster as it starts, and so is never asked.
+func (s Reference) found(ctx context.Context, all []harness.Node) error {
+	ctx, cancel := sched.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	for _, n := range all {
+		if v, err := s.View(ctx, n); err != nil || v.Term > 0 {
+			return nil
+		}
+	}
+	c := s.client(all[0], history.Test{})
+	defer c.Close()
+	_, err := c.do(ctx, attempt.Request{Method: http.MethodPost, Path: "/v1/init", Header: http.Header{"Rift-Join-Token": {joinToken}}})
+	return err
 }
 
 func (s Reference) serves(ctx context.Context, n harness.Node) error {

@@ -34,7 +34,6 @@ func (s Sharded) Form(ctx context.Context, all []harness.Node) error {
 // working cluster, and each gateway must serve. No move may be left unfinished, and every member
 // must agree with the map.
 func (s Sharded) Missing(ctx context.Context, all []harness.Node) string {
-	probe := forming.Probe{View: s.View, Serves: s.answers}
 	for i, n := range all {
 		switch {
 		case n.Role == gatewayRole:
@@ -42,7 +41,7 @@ func (s Sharded) Missing(ctx context.Context, all []harness.Node) string {
 				return fmt.Sprintf("gateway %s: %v", n.Name, err)
 			}
 		case i == 0 || all[i-1].Role != n.Role:
-			if missing := probe.Missing(ctx, withRole(all, n.Role)); missing != "" {
+			if missing := s.Node.missing(ctx, withRole(all, n.Role), s.answers); missing != "" {
 				return fmt.Sprintf("group %s: %s", n.Role, missing)
 			}
 		}

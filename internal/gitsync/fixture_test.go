@@ -80,6 +80,7 @@ func (f *fixture) startNode(c node.Config) {
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout = 2*time.Second, 2*time.Second, 2*time.Second
 	n := must(node.Start(c, node.LocalHost(), slog.New(slog.DiscardHandler)))
 	f.Cleanup(func() { n.Shutdown() })
+	must(n.Init(f.Context()))
 	f.config.Endpoints = []string{n.HTTPAddr()}
 }
 

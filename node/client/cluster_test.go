@@ -11,6 +11,7 @@ import (
 
 	"rift/node"
 	"rift/node/client"
+	"rift/node/internal/nodetest"
 	"rift/node/rpc"
 )
 
@@ -44,6 +45,9 @@ func newClusterWith(t testing.TB, size int, o client.Options, tune func(*node.Co
 		n, err := node.Start(config, node.LocalHost(), slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
+		}
+		if i == 0 {
+			nodetest.Found(t, n.Init)
 		}
 		stop := sync.OnceValue(n.Shutdown)
 		t.Cleanup(func() {

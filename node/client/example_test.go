@@ -21,6 +21,10 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer n.Shutdown()
+	ctx := context.Background()
+	if _, err := n.Init(ctx); err != nil { // once in the life of a cluster
+		log.Fatal(err)
+	}
 
 	// The client waits for the node to elect itself.
 	c, err := client.New(client.Options{Endpoints: []string{n.HTTPAddr()}, Timeout: time.Minute})
@@ -29,7 +33,6 @@ func Example() {
 	}
 	defer c.Close()
 
-	ctx := context.Background()
 	revision, err := c.Put(ctx, "city", []byte("Paris"))
 	if err != nil {
 		log.Fatal(err)

@@ -15,6 +15,7 @@ import (
 
 	"rift/node"
 	"rift/node/client"
+	"rift/node/internal/nodetest"
 	"rift/node/lock"
 	"rift/node/rpc"
 )
@@ -28,6 +29,7 @@ func startCluster(t *testing.T) (c lock.Cluster, newClient func(...grpc.DialOpti
 	if err != nil {
 		t.Fatal(err)
 	}
+	nodetest.Found(t, n.Init)
 	t.Cleanup(func() {
 		if err := n.Shutdown(); err != nil {
 			t.Error(err)

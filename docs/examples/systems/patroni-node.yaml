@@ -6,7 +6,9 @@ roles:
     ports: {client: 2379, peer: 2380}
     view: etcd
     env: {RIFT_JOIN_TOKEN: rift}
-    first: [node, -id, $NAME, -haddr, "$IP:2379", -raddr, "$IP:2380", $DATA]
+    first: |
+      "$PROGRAM" node init "$IP:2379" &
+      exec "$PROGRAM" node -id "$NAME" -haddr "$IP:2379" -raddr "$IP:2380" "$DATA"
     run: [node, -id, $NAME, -haddr, "$IP:2379", -raddr, "$IP:2380", -join, "$FIRST:2379", $DATA]
   postgres:
     debian: [patroni, postgresql, python3-etcd]

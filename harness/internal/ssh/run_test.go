@@ -119,7 +119,7 @@ docker import - store`, built.Dir(l), l.store)
 services:
   kv1: {image: store, command: sh /start}
   kv2: {image: store, command: sh /start}`)
-		file := l.write("kv.yaml", "compose: compose.yaml\nclients: kv\nport: 2379\netcd: {}")
+		file := l.write("kv.yaml", "compose: compose.yaml\nclients: kv\nport: 2379\netcd: {}\ninit: RIFT_JOIN_TOKEN=rift /node init $IP:2379")
 		l.run("at 0s delay all delay=6ms jitter=3ms for 5s\nat 1s power n2 for 200ms", file, "--time", "8s").want(0)
 		if test := l.latest(history.TestFile); !strings.Contains(test, "n2, Docker") {
 			l.Errorf("n2 did not run in Docker: %s", test)

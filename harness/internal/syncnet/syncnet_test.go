@@ -88,6 +88,7 @@ func startStore(t *testing.T, s *System, nodes []harness.Node) {
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaseTimeout = 2*time.Second, 2*time.Second, 2*time.Second
 	n := must(node.Start(c, node.LocalHost(), slog.New(slog.DiscardHandler)))
 	t.Cleanup(func() { n.Shutdown() })
+	must(n.Init(t.Context()))
 	s.port = netip.MustParseAddrPort(n.HTTPAddr()).Port()
 	store := must(gitsync.Connect(t.Context(), gitsync.Config{Endpoints: []string{n.HTTPAddr()}}, gitsync.Login{}))
 	defer store.Close()

@@ -10,6 +10,19 @@ import (
 	"rift/node/internal/kv"
 )
 
+// initCluster serves POST /v1/init, which founds a cluster unless there is one.
+func (srv *Server) initCluster(w http.ResponseWriter, r *http.Request) error {
+	result, err := srv.Node.Init(r.Context())
+	if err != nil || result.Founded {
+		err = srv.AuditMember(r.Context(), "init", srv.Config.ID, err)
+	}
+	if err != nil {
+		return err
+	}
+	httpcodec.WriteJSON(w, http.StatusOK, result)
+	return nil
+}
+
 // addMember serves POST /v1/members.
 func (srv *Server) addMember(w http.ResponseWriter, r *http.Request) error {
 	var m cluster.MemberRequest

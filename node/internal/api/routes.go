@@ -39,6 +39,7 @@ func (srv *Server) routes() http.Handler {
 		"GET /v1/members":                srv.members,
 		"GET /v1/watch":                  srv.watch,
 		"GET /v1/backup":                 srv.backup,
+		"POST /v1/init":                  srv.forJoiners(srv.initCluster),
 		"POST /v1/members":               srv.onLeader(srv.forJoiners(srv.addMember)),
 		"DELETE /v1/members/{id}":        srv.onLeader(srv.forAdmins(srv.removeMember)),
 		"POST /v1/leader/transfer":       srv.onLeader(srv.forAdmins(srv.transferLeadership)),

@@ -52,6 +52,7 @@ func startServer(t *testing.T) (srv *Server, stop func()) {
 	srv.Serve(web)
 	stop = sync.OnceFunc(func() { _ = n.Stop(srv.Stop) })
 	t.Cleanup(stop)
+	nodetest.Found(t, n.Init)
 	nodetest.Await(t, "it leads", n.Leading)
 	return srv, stop
 }

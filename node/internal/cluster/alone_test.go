@@ -32,6 +32,7 @@ func alone(t *testing.T) *Node {
 	}
 	n.Run(nil)
 	t.Cleanup(func() { _ = n.Stop(func() error { return nil }) })
+	nodetest.Found(t, n.Init)
 	nodetest.Await(t, "it leads", n.Leading)
 	return n
 }

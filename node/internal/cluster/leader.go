@@ -267,6 +267,9 @@ func (n *Node) SeekLeader(ctx context.Context, try func() error) error {
 		case <-changed:
 		case <-time.After(n.retryPause()):
 		case <-patience.Done():
+			if n.waiting() {
+				return n.errWaiting()
+			}
 			return err
 		}
 	}

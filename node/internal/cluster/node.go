@@ -65,6 +65,7 @@ type Node struct {
 	usage      shardUsage
 	fresh      freshness
 	caughtUp   atomic.Bool   // the node has applied all that was committed when it started
+	founding   atomic.Bool   // a call of Init is in progress
 	stale      chan struct{} // signals that a read was served from possibly stale data
 	membership chan struct{} // a semaphore, held during a membership change
 
@@ -177,7 +178,7 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 	}
 	logger := raftlog.Logger{Logger: n.logger.With("part", "raft")}
 	n.stream = newStream(host, listener, n.identity, 4*n.config.HeartbeatTimeout, n.logger)
-	if existing || len(n.config.Join) == 0 || n.vouched() {
+	if existing || n.vouched() {
 		n.stream.admit()
 	}
 	n.transport = newTransport(wire.New(n.stream, max(2*n.config.HeartbeatTimeout, 250*time.Millisecond), n.logger))
@@ -188,10 +189,9 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 		}
 	}()
 	configuration := raftConfig(n.config, logger, n.notify)
-	if !existing && len(n.config.Join) == 0 {
-		if err := n.found(configuration, n.logs, stable); err != nil {
-			return err
-		}
+	if !existing {
+		stable = withoutFirstTerm{stable}
+		n.logger.Info(n.errWaiting().Message)
 	}
 	snapshots := replacingSnapshots{n.disk.Snapshots(timedSnapshots{n.storage.Snapshots, n.Metrics.snapshots}), logs}
 	skimmed := &skimmedLog{n.logs, n.storage.Header, last}

@@ -55,6 +55,9 @@ func (n *Node) local() (*state.State, time.Duration) {
 // Read returns a state of the requested consistency, and its age, which is 0 if it is linearizable.
 func (n *Node) Read(ctx context.Context, how state.Reading) (*state.State, time.Duration, error) {
 	if how.Serializable || how.MaxStale > 0 {
+		if n.waiting() {
+			return nil, 0, n.errWaiting()
+		}
 		s, age := n.local()
 		if age == unknownAge || age > n.config.HeartbeatTimeout || how.MaxStale > 0 && age > how.MaxStale/2 {
 			n.refresh()

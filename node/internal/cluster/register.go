@@ -108,7 +108,7 @@ func (n *Node) tryRegister(ctx context.Context) error {
 	if findServer(n.configuration(), n.config.ID) == nil && n.wasRemoved(ctx) {
 		return ErrRemoved
 	}
-	targets := n.config.Join
+	targets := n.joinAddresses()
 	if leader.HTTP != "" {
 		targets = append([]string{leader.HTTP}, targets...)
 	}

@@ -47,7 +47,7 @@ func (n *Node) wasRemoved(ctx context.Context) bool {
 		if err != nil || answer.Cluster != n.identity.cluster() {
 			continue
 		}
-		// A leader with a shorter log has lost its data, and founded a cluster with the same id.
+		// A leader with a shorter log belongs to another cluster with the same ID.
 		if answer.RemovedBy > n.Machine.State().Index {
 			return true
 		}

@@ -41,6 +41,8 @@ type Status struct {
 	Bugs      []string `json:"bugs"`
 	Version   string   `json:"version"`
 	LogFormat int      `json:"log_format"` // that the cluster uses
+	// the node is handling a request to found a cluster
+	Founding bool `json:"founding,omitempty"`
 }
 
 // A StatusLeader identifies the leader in a Status.
@@ -52,6 +54,7 @@ type StatusLeader struct {
 
 // CurrentStatus gathers a Status without waiting for anything.
 func (n *Node) CurrentStatus() Status {
+	founding := n.founding.Load() // before the term, so that a founder always shows one of the two
 	s, leader := n.Machine.State(), n.Leader()
 	snapshot, _ := strconv.ParseUint(n.raft.Stats()["last_snapshot_index"], 10, 64)
 	status := Status{
@@ -64,7 +67,7 @@ func (n *Node) CurrentStatus() Status {
 		Voters: []string{}, Nonvoters: []string{}, Bugs: append([]string{}, n.config.Bugs...), Version: n.config.Version,
 	}
 	status.StateBytes, status.QuotaBytes, status.Alarms = s.Size, s.Space.Quota, s.Alarms()
-	status.LogFormat = s.Format()
+	status.LogFormat, status.Founding = s.Format(), founding
 	status.DiskFree, status.DiskShort = n.disks.last()
 	for _, server := range n.configuration().Servers {
 		if server.Suffrage == raft.Voter {
@@ -86,6 +89,8 @@ func (n *Node) ClusterID() string { return n.identity.cluster() }
 func (n *Node) Ready() error {
 	leader := n.Leader()
 	switch {
+	case n.waiting():
+		return n.errWaiting()
 	case !n.registered():
 		return kv.Definite(kv.CodeNoLeader, "this node is not a member of the cluster yet, or has not learned that it is")
 	case leader.ID == "":

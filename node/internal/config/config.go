@@ -28,8 +28,8 @@ type Config struct {
 	RaftAddr string // host:port for Raft; also advertised
 	DataDir  string // for the log, vote and snapshots; created if missing
 
-	// Join has the HTTP addresses of members. If it is empty, a node without data bootstraps a
-	// cluster.
+	// Join has the HTTP addresses of members. A node without data asks them to admit it. The
+	// list may include the node's own address, so all nodes can have the same one.
 	Join     []string
 	Learner  bool // join as a non-voter; requires Join
 	InMemory bool // keep nothing on disk
@@ -47,7 +47,7 @@ type Config struct {
 	// off.
 	AuditLog  string
 	Audit     []string // the classes of package audit to log; empty means all
-	ClusterID string   // if empty, learned when joining, or random when bootstrapping
+	ClusterID string   // if empty, learned when joining, or random when founding
 
 	// HeartbeatTimeout is how long a follower waits for its leader before starting an election.
 	// Each wait is random in [HeartbeatTimeout, 2·HeartbeatTimeout). Leaders send ten heartbeats in
@@ -155,7 +155,7 @@ func (c *Config) Validate() error {
 	for _, a := range c.Join {
 		check(a != "" && strings.Contains(a, ":"), "invalid -join %q: must be host:port", a)
 	}
-	check(!c.Learner || len(c.Join) > 0, "-learner requires -join: a node that bootstraps a cluster must be a voter")
+	check(!c.Learner || len(c.Join) > 0, "-learner requires -join: a node that founds a cluster must be a voter")
 	problems = append(problems, c.TLS.Problems()...)
 	check(c.AuditLog != "" || len(c.Audit) == 0, "-audit requires -audit-log")
 	for _, class := range c.Audit {

@@ -38,6 +38,9 @@ func (o *operator) start(id string, tune func(*node.Config)) (stop func()) {
 	if err != nil {
 		o.Fatal(err)
 	}
+	if o.home == "" {
+		nodetest.Found(o.T, n.Init)
+	}
 	stop = sync.OnceFunc(func() { _ = n.Shutdown() })
 	o.Cleanup(stop)
 	if o.home == "" {

@@ -28,6 +28,9 @@ func start(t *testing.T, id string, tune func(*node.Config), join ...string) (*n
 	if err != nil {
 		t.Fatal(err)
 	}
+	if len(join) == 0 {
+		nodetest.Found(t, n.Init)
+	}
 	t.Cleanup(func() { n.Shutdown() })
 	awaitOK(t, "http://"+n.HTTPAddr()+"/readyz")
 	return n, connect(t, clientv3.Config{Endpoints: []string{n.HTTPAddr()}})

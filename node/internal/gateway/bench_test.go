@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"rift/harness/built"
+	"rift/node"
 	"rift/node/client"
 )
 
@@ -45,6 +46,9 @@ func spawn(b *testing.B, args ...string) server {
 	s := server{t: b, address: freeAddress()}
 	args[slices.Index(args, "ADDRESS")] = s.address
 	startProcess(b, exec.CommandContext(b.Context(), built.Program(b, "node"), args...))
+	if args[0] != "gateway" && !slices.Contains(args, "-join") {
+		must(node.Init(b.Context(), node.Config{HTTPAddr: s.address}, node.LocalHost()))
+	}
 	s.await("/readyz", `"ready"`)
 	return s
 }

@@ -59,7 +59,11 @@ func startNode(t *testing.T, id string, tune ...func(*node.Config)) server {
 	for _, f := range tune {
 		f(&c)
 	}
-	return serve(t, must(node.Start(c, nodetest.Host(), nodetest.Logger(t))))
+	n := must(node.Start(c, nodetest.Host(), nodetest.Logger(t)))
+	if len(c.Join) == 0 {
+		nodetest.Found(t, n.Init)
+	}
+	return serve(t, n)
 }
 
 type option = func(*node.GatewayConfig)

@@ -32,6 +32,14 @@ func Await(t *testing.T, what string, condition func() bool) {
 	}
 }
 
+// Found founds a cluster with the Init method of a node.
+func Found[Result any](t testing.TB, init func(context.Context) (Result, error)) {
+	t.Helper()
+	if _, err := init(t.Context()); err != nil {
+		t.Fatalf("found a cluster: %v", err)
+	}
+}
+
 // Logger writes to the test's log, until the test has ended.
 func Logger(t *testing.T) *slog.Logger {
 	w := &logWriter{t: t}

@@ -12,4 +12,5 @@ var nodeKind = kind{
 		}
 		return exec.Command(o.node, append(args, dir)...)
 	},
+	found: func(o options, client string) *exec.Cmd { return exec.Command(o.node, "init", client) },
 }

@@ -23,6 +23,8 @@ type kind struct {
 	name string
 	// command is the program of member i, whose addresses are those of all.
 	command func(o options, dir string, i int, clients, peers []string) *exec.Cmd
+	// found is the program that founds the cluster on a running member; nil if there is none.
+	found func(o options, client string) *exec.Cmd
 }
 
 // A system is a running cluster.
@@ -33,6 +35,7 @@ type system struct {
 	clients, peers []string
 	running        []*exec.Cmd
 	leader         string
+	founded        bool
 }
 
 func start(ctx context.Context, k kind, o options) (*system, error) {
@@ -86,6 +89,12 @@ func (s *system) launch(ctx context.Context) error {
 			return err
 		}
 		s.running = append(s.running, c)
+		if i == 0 && s.found != nil && !s.founded {
+			if out, err := s.found(s.options, s.clients[0]).CombinedOutput(); err != nil {
+				return fmt.Errorf("found the cluster: %w: %s", err, out)
+			}
+			s.founded = true
+		}
 	}
 	return s.await(ctx)
 }

@@ -27,8 +27,9 @@ func (a app) nodeCommand() *cobra.Command {
 		Long: `Runs one node of Rift's replicated key-value store, which is the default system
 under test. 'rift node -help' lists its flags, and docs/node/README.md describes
 its API.`,
-		Example: `  rift node -id n1 -haddr 127.0.0.1:8001 -raddr 127.0.0.1:9001 data/n1
-  rift node -id n2 -haddr 127.0.0.1:8002 -raddr 127.0.0.1:9002 -join 127.0.0.1:8001 data/n2`,
+		Example: `  rift node -id n1 -haddr 127.0.0.1:8001 -raddr 127.0.0.1:9001 -join 127.0.0.1:8002 data/n1
+  rift node -id n2 -haddr 127.0.0.1:8002 -raddr 127.0.0.1:9002 -join 127.0.0.1:8001 data/n2
+  rift node init 127.0.0.1:8001`,
 		DisableFlagParsing: true,
 		RunE: func(c *cobra.Command, args []string) error {
 			a.Exit = nodecmd.Run(c.Context(), node.LocalHost(), args, a.Out, a.Err)

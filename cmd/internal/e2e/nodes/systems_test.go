@@ -91,7 +91,8 @@ run: [--data-dir, $DATA/etcd, --listen-client-urls, "http://$IP:2379", --adverti
 func TestEtcdsClientPassesItsChecksOnTheReferenceNode(t *testing.T) {
 	e2e.NeedCluster(t)
 	checkEtcdClient(t, `program: rift
-run: [node, -id, $NAME, -haddr, "$IP:2379", -raddr, "$IP:2380", $DATA]`)
+run: [node, -id, $NAME, -haddr, "$IP:2379", -raddr, "$IP:2380", $DATA]
+init: [$PROGRAM, node, init, "$IP:2379"]`)
 }
 
 func TestAPlantedBugIsFoundThroughEtcdsAPI(t *testing.T) {

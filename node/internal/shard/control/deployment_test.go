@@ -39,6 +39,7 @@ func deploy(t testing.TB, tune func(*node.Config)) *deployment {
 		if err != nil {
 			t.Fatal(err)
 		}
+		nodetest.Found(t, n.Init)
 		t.Cleanup(func() { n.Shutdown() })
 		d.nodes[name] = n.HTTPAddr()
 		d.options.Layout.Groups = append(d.options.Layout.Groups, shard.Group{Name: name, Nodes: []string{n.HTTPAddr()}})

@@ -1,5 +1,10 @@
 {{- $name := .Release.Name }}
 {{- $domain := printf "%s.%s.svc.cluster.local" $name .Release.Namespace }}
+{{- $first := printf "%s-a-0.%s:8080" $name $domain }}
+{{- $join := $first }}
+{{- range until (int (sub .Values.replicas 1)) }}
+{{- $join = printf "%s,%s-b-%d.%s:8080" $join $name . $domain }}
+{{- end }}
 apiVersion: v1
 kind: Service
 metadata: {name: {{ $name }}}
@@ -14,7 +19,20 @@ metadata: {name: {{ $name }}}
 spec:
   maxUnavailable: 1
   selector: {matchLabels: {app: {{ $name }}}}
-{{- /* The only node of set a founds the cluster, and those of set b join it. */}}
+---
+# This Job founds the cluster, unless a node already belongs to one. The nodes never found it.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-init
+  annotations: {helm.sh/hook: post-install}
+spec:
+  template:
+    spec:
+      restartPolicy: OnFailure
+      containers:
+      - {name: init, image: {{ .Values.image }}, args: [node, init, -timeout=5m, "{{ $first }}"]}
+{{- /* All nodes have the same -join, so any of them can rejoin after it has lost its volume. */}}
 {{- range $set, $replicas := dict "a" 1 "b" (sub .Values.replicas 1) }}
 ---
 apiVersion: apps/v1
@@ -44,9 +62,7 @@ spec:
         - -id=$(POD)
         - -haddr=$(POD).{{ $domain }}:8080
         - -raddr=$(POD).{{ $domain }}:7000
-        {{- if eq $set "b" }}
-        - -join={{ $name }}-a-0.{{ $domain }}:8080
-        {{- end }}
+        - -join={{ $join }}
         - /data
         resources: {requests: {cpu: 100m}}
         startupProbe: {httpGet: {path: /healthz, port: 8080}, periodSeconds: 1, failureThreshold: 60}

@@ -14,3 +14,17 @@ spec:
     args: [node, -id=n1, "-haddr=store:8080", "-raddr=store:7000", /data]
     volumeMounts: [{name: data, mountPath: /data}]
   volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: store}
+spec: {clusterIP: None, selector: {app: store}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: init}
+spec:
+  template:
+    spec:
+      restartPolicy: OnFailure
+      containers: [{name: init, image: rift, args: [node, init, -timeout=5m, "store:8080"]}]
