@@ -92,7 +92,7 @@ func Start(config Config, host Host, logger *slog.Logger) (_ *Node, err error) {
 	if n.node, err = cluster.New(&config, host, secure.ForPeers(listener), load, n.logger); err != nil {
 		return nil, err
 	}
-	parts := service.Parts{Audit: n.audit, Load: load, Logger: n.logger, Expires: secure.Expires, Failed: n.node.Fail}
+	parts := service.Parts{Audit: n.audit, Load: load, Logger: n.logger, Expires: secure.Expires, Certifies: secure.Certifies, Failed: n.node.Fail}
 	n.server = api.New(n.node.Context(), service.New(&config, n.node, parts))
 	n.node.Run(n.server.AnswerNode)
 	if reopen {

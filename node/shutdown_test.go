@@ -30,7 +30,7 @@ func TestShutdownHandsOverBeforeItDrains(t *testing.T) {
 	defer conn.Close()
 	conn.SetDeadline(time.Now().Add(nodetest.Patience))
 	answers := bufio.NewReader(conn)
-	fmt.Fprint(conn, "PUT /v1/kv/slow?timeout=1m HTTP/1.1\r\nHost: n\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n")
+	fmt.Fprint(conn, "PUT /v1/kv/slow?timeout=1m HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n")
 	if _, err := http.ReadResponse(answers, nil); err != nil {
 		t.Fatal(err)
 	}

@@ -161,11 +161,11 @@ func connectSlowClients(b *testing.B, r replica) (disconnect func()) {
 	}{
 		{"", false},
 		{"GET /healthz HTTP/1.1\r\nHo", false},
-		{"GET /healthz HTTP/1.1\r\nHost: n\r\n\r\n", true},
+		{"GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n", true},
 		{"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00", true}, // idle gRPC
-		{"GET /v1/backup HTTP/1.1\r\nHost: n\r\n\r\n", true},
-		{"GET /v1/watch?stream=true&progress=1s HTTP/1.1\r\nHost: n\r\n\r\n", true},
-		{"PUT /v1/kv/stalled?timeout=1m HTTP/1.1\r\nHost: n\r\nExpect: 100-continue\r\nContent-Length: 100\r\n\r\nabc", true},
+		{"GET /v1/backup HTTP/1.1\r\nHost: localhost\r\n\r\n", true},
+		{"GET /v1/watch?stream=true&progress=1s HTTP/1.1\r\nHost: localhost\r\n\r\n", true},
+		{"PUT /v1/kv/stalled?timeout=1m HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 100\r\n\r\nabc", true},
 	} {
 		conn, err := net.Dial("tcp", r.http)
 		if err != nil {

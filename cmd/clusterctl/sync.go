@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"rift/internal/base/httphost"
 	"rift/internal/gitsync"
 )
 
@@ -231,7 +232,7 @@ func (a *app) serveSyncMetrics(ctx context.Context, address string, s *gitsync.S
 	}
 	fmt.Fprintf(a.out, "serving http://%s/metrics\n", l.Addr())
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", s.Metrics(ctx))
+	mux.Handle("GET /metrics", forKnownHosts(address, s.Metrics(ctx)))
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, BaseContext: func(net.Listener) context.Context { return ctx }}
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(l) }()
@@ -241,6 +242,17 @@ func (a *app) serveSyncMetrics(ctx context.Context, address string, s *gitsync.S
 	case <-ctx.Done():
 		return server.Shutdown(context.WithoutCancel(ctx))
 	}
+}
+
+// forKnownHosts refuses requests that name another host than the one in address, or an IP address.
+func forKnownHosts(address string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !httphost.IsKnown(r.Host, address) {
+			http.Error(w, fmt.Sprintf("unknown host %q: use an IP address, or give that name to --listen", r.Host), http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 func (a *app) syncConflictsCommand(o *syncOptions) *cobra.Command {

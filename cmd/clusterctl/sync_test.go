@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -31,6 +33,16 @@ func TestSyncInterruptedWhileItWaits(t *testing.T) {
 		args := append(strings.Fields("sync "+command), "-f", file, "--user", "ann", "--password-file", file)
 		if code := run(ctx, args, &out, &out); code != want {
 			t.Errorf("%s: exit code %d, want %d\n%s", command, code, want, &out)
+		}
+	}
+}
+
+func TestSyncMetricsRefuseForeignHosts(t *testing.T) {
+	handler := forKnownHosts("sync.example:9100", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	for host, want := range map[string]int{"sync.example:9100": http.StatusOK, "192.0.2.1": http.StatusOK, "other.example": http.StatusForbidden} {
+		w := httptest.NewRecorder()
+		if handler.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://"+host+"/metrics", nil)); w.Code != want {
+			t.Errorf("%s: status %d, want %d", host, w.Code, want)
 		}
 	}
 }

@@ -87,6 +87,7 @@ func (l *commandLine) flags() flagTable {
 			{"trailing-logs N", &c.TrailingLogs, "log entries to keep after a snapshot, for lagging followers"},
 		}},
 		{"Security flags", append(securityOptions(&c.JoinToken, &c.TLS), []option{
+			allowHostOption(&c.AllowedHosts),
 			{"encryption-key-file FILE", &c.KeyFile, "encrypt the log and snapshots; one key of 64 hexadecimal digits per line, of which the first encrypts new data"},
 			{"password-cost N", &c.PasswordCost, "bcrypt cost, 4 to 16; each step doubles the time (default 10, about 60ms)"},
 			{"audit-log FILE", &c.AuditLog, "log logins, refused requests and changes to this file, as JSON lines"},

@@ -176,6 +176,11 @@ func securityOptions(joinToken *string, t *node.TLS) []option {
 	}
 }
 
+// allowHostOption returns the flag for the host names of a node or a gateway.
+func allowHostOption(names *[]string) option {
+	return option{"allow-host NAME,...", list(names), "further host names by which HTTP clients may connect, such as that of a load balancer"}
+}
+
 // logFlags configure logging.
 type logFlags struct {
 	format string

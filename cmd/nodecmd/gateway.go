@@ -39,7 +39,7 @@ func gatewayFlags(c *node.GatewayConfig, log *logFlags) flagTable {
 			{"max-requests N", &c.MaxRequests, "limit on requests in flight"},
 			{"bug NAME,...", list(&c.Bugs), "enable planted bugs, which break a guarantee on purpose"},
 		}, log.options()...)},
-		{"Security flags", securityOptions(&c.JoinToken, &c.TLS)},
+		{"Security flags", append(securityOptions(&c.JoinToken, &c.TLS), allowHostOption(&c.AllowedHosts))},
 	}
 }
 

@@ -7,8 +7,9 @@ import (
 	"encoding/hex"
 	"net"
 	"net/http"
-	"net/netip"
 	"strings"
+
+	"rift/internal/base/httphost"
 )
 
 // policy allows only the server's own script and style sheet, and forms that are sent to it.
@@ -28,7 +29,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
 		switch {
-		case s.Token == "" && !local(r.Host):
+		case s.Token == "" && !httphost.IsLocal(r.Host):
 			s.problem(w, http.StatusForbidden, "This server only accepts requests to localhost. "+
 				"To open it from other machines, use `rift serve --listen`, which creates a token.")
 		case s.Token == "" || s.known(r):
@@ -39,23 +40,6 @@ func (s *Server) guard(next http.Handler) http.Handler {
 			s.problem(w, http.StatusUnauthorized, "The token is missing or wrong. Open the URL that `rift serve` printed, which ends in ?token=…")
 		}
 	})
-}
-
-// local reports whether a request's Host is this machine, with any port.
-func local(host string) bool {
-	name := host
-	if h, _, err := net.SplitHostPort(host); err == nil {
-		name = h
-	}
-	ip, err := netip.ParseAddr(trimBrackets(name))
-	return name == "localhost" || err == nil && ip.IsLoopback()
-}
-
-func trimBrackets(name string) string {
-	if n := len(name); n > 2 && name[0] == '[' && name[n-1] == ']' {
-		return name[1 : n-1]
-	}
-	return name
 }
 
 // same compares two tokens in constant time.

@@ -70,7 +70,9 @@ func (srv *Server) routes() http.Handler {
 	}
 	srv.rpc.AddEtcdRoutes(mux)
 	mux.Handle("GET /metrics", srv.serveMetrics())
-	return httpcodec.Strict(mux, func(refuse func(http.ResponseWriter, *http.Request) error) http.Handler { return srv.timed("", refuse) })
+	c := srv.Config
+	hosts := httpcodec.Hosts{Names: slices.Concat([]string{c.HTTPAddr, c.RaftAddr}, c.Join, c.AllowedHosts), Certified: srv.Certifies}
+	return httpcodec.Strict(mux, hosts, func(refuse func(http.ResponseWriter, *http.Request) error) http.Handler { return srv.timed("", refuse) })
 }
 
 // recovering turns a handler's panic into an indefinite error, so that a request cannot crash this

@@ -62,7 +62,7 @@ func TestOneRequestCannotEndTheNode(t *testing.T) {
 	srv, _ := startServer(t)
 	srv.http.Handler = srv.timed("", func(http.ResponseWriter, *http.Request) error { panic("on purpose") })
 	answered := httptest.NewRecorder()
-	srv.http.Handler.ServeHTTP(answered, httptest.NewRequestWithContext(t.Context(), "PUT", "/v1/kv/x", nil))
+	srv.http.Handler.ServeHTTP(answered, httptest.NewRequestWithContext(t.Context(), "PUT", "http://localhost/v1/kv/x", nil))
 	x := peers.Exchange{Method: "PUT", Target: "/v1/kv/x", Header: http.Header{}}
 	passedOn, err := srv.AnswerNode(x.AppendTo(nil))
 	if err != nil {
@@ -113,7 +113,7 @@ func TestForwardingTellsHowFarItGot(t *testing.T) {
 		{starts.LocalAddr(), kv.CodeNoLeader, true},
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-		r := httptest.NewRequestWithContext(ctx, "PUT", "/v1/kv/x", nil)
+		r := httptest.NewRequestWithContext(ctx, "PUT", "http://localhost/v1/kv/x", nil)
 		err := srv.forwardOnce(httptest.NewRecorder(), r, []byte("y"), cluster.LeaderInfo{Peer: kv.Peer{ID: "n2"}, Raft: string(test.address)})
 		if e := kv.ErrorOf(err); e.Code != test.code || e.Definite != test.definite {
 			t.Errorf("%s: %+v, want %s, definite %v", test.address, e, test.code, test.definite)
@@ -126,7 +126,7 @@ func TestRequestsAreCountedByRouteAndOutcome(t *testing.T) {
 	srv, _ := startServer(t)
 	srv.Metrics.Observe("GET /v1/kv/{key...}", "timeout", time.Second)
 	answer := httptest.NewRecorder()
-	srv.http.Handler.ServeHTTP(answer, httptest.NewRequestWithContext(t.Context(), "GET", "/metrics", nil))
+	srv.http.Handler.ServeHTTP(answer, httptest.NewRequestWithContext(t.Context(), "GET", "http://localhost/metrics", nil))
 	if want := `rift_request_seconds_bucket{outcome="timeout",route="GET /v1/kv/{key...}",le="1.6384"} 1`; !strings.Contains(answer.Body.String(), "\n"+want) {
 		t.Errorf("%s is missing in\n%s", want, answer.Body)
 	}
@@ -147,7 +147,7 @@ func TestAStalledBodyTimesOut(t *testing.T) {
 		}
 		defer conn.Close()
 		conn.SetDeadline(time.Now().Add(nodetest.Patience))
-		fmt.Fprintf(conn, "%s?timeout=20ms HTTP/1.1\r\nHost: n1\r\nContent-Length: 100\r\n\r\nabc", request)
+		fmt.Fprintf(conn, "%s?timeout=20ms HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\nabc", request)
 		if answer, err := io.ReadAll(conn); err != nil || !strings.Contains(string(answer), want) {
 			t.Fatalf("%s: got %q, %v; want %q and a closed connection", request, answer, err, want)
 		}
@@ -196,7 +196,7 @@ func TestRequestsEndWithTheirNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	others := srv.Node.Machine.Waiting() // the node may still be catching up after its start
-	if _, err := io.WriteString(client, "GET /v1/kv/x?timeout=1m HTTP/1.1\r\nHost: n1\r\n\r\n"); err != nil {
+	if _, err := io.WriteString(client, "GET /v1/kv/x?timeout=1m HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
 		t.Fatal(err)
 	}
 	nodetest.Await(t, "the read waits", func() bool { return srv.Node.Machine.Waiting() > others })

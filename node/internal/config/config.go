@@ -43,6 +43,9 @@ type Config struct {
 	// authentication is on, only admins may add one.
 	JoinToken string
 	TLS       TLS // the zero value disables TLS
+	// AllowedHosts are further names by which HTTP clients may reach the node. It always accepts IP
+	// addresses, localhost, and the names in its addresses, in Join and in its certificate.
+	AllowedHosts []string
 	// AuditLog is the file for logins, refused requests and changes. If it is empty, auditing is
 	// off.
 	AuditLog  string

@@ -32,7 +32,10 @@ type Config struct {
 
 	JoinToken string
 	TLS       config.TLS
-	Bugs      []string
+	// AllowedHosts are the names by which HTTP clients may reach the gateway, besides IP addresses,
+	// localhost and the names in its certificate.
+	AllowedHosts []string
+	Bugs         []string
 }
 
 // DefaultConfig returns the defaults.

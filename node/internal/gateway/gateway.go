@@ -24,6 +24,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"rift/node/internal/api/httpcodec"
 	"rift/node/internal/config"
 	"rift/node/internal/gateway/cache"
 	"rift/node/internal/gateway/feed"
@@ -90,7 +91,7 @@ func Start(c Config, host config.Host, logger *slog.Logger) (*Gateway, error) {
 	g.client, g.metrics = upstream.NewClient(c.ID, g.dial), newMetrics()
 	g.feeds = feed.NewHub(func(ctx context.Context, w watch.Request) (*watch.Events, error) { return g.router.Wait(ctx, w) })
 	g.connect()
-	g.serve(secure.ForAll(l))
+	g.serve(secure.ForAll(l), httpcodec.Hosts{Names: c.AllowedHosts, Certified: secure.Certifies})
 	g.logger.Info("started", "http", c.HTTPAddr, "bugs", c.Bugs)
 	return g, nil
 }
@@ -135,9 +136,9 @@ func (g *Gateway) follow(name string, seeds func() []string) *upstream.Group {
 }
 
 // serve answers the connections of a listener in the background.
-func (g *Gateway) serve(l net.Listener) {
+func (g *Gateway) serve(l net.Listener, hosts httpcodec.Hosts) {
 	g.http = &http.Server{
-		Handler:           g.routes(),
+		Handler:           g.routes(hosts),
 		ReadHeaderTimeout: 10 * time.Second,
 		IdleTimeout:       2 * time.Minute,
 		BaseContext:       func(net.Listener) context.Context { return g.ctx },

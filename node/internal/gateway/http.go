@@ -16,7 +16,7 @@ import (
 type handler func(http.ResponseWriter, *http.Request) error
 
 // routes returns the whole HTTP interface.
-func (g *Gateway) routes() http.Handler {
+func (g *Gateway) routes(hosts httpcodec.Hosts) http.Handler {
 	routes := map[string]handler{
 		"GET /v1/kv":             g.list,
 		"GET /v1/kv/{key...}":    g.get,
@@ -67,7 +67,7 @@ func (g *Gateway) routes() http.Handler {
 	mux.Handle("GET /readyz", g.measured(g.serveReadiness))
 	mux.Handle("GET /metrics", g.serveMetrics())
 	g.addConsole(mux)
-	return httpcodec.Strict(mux, func(refuse func(http.ResponseWriter, *http.Request) error) http.Handler { return g.measured(refuse) })
+	return httpcodec.Strict(mux, hosts, func(refuse func(http.ResponseWriter, *http.Request) error) http.Handler { return g.measured(refuse) })
 }
 
 // measured counts a handler's requests, and writes its errors.

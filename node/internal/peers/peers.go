@@ -34,6 +34,10 @@ const (
 	HeaderJoinToken = "Rift-Join-Token"
 )
 
+// Host is the Host header of requests from nodes and gateways. Every node accepts it, whichever
+// name it was dialed by. No web site can have this name.
+const Host = "node"
+
 // MaxAnswer limits the size of another node's response.
 const MaxAnswer = 64 << 20
 
@@ -86,6 +90,7 @@ func (p *Peers) do(ctx context.Context, x *Exchange) error {
 	for name, values := range x.Header {
 		r.Header[name] = values
 	}
+	r.Host = Host
 	r.Header.Set(HeaderForwardedBy, p.self)
 	if deadline, ok := ctx.Deadline(); ok {
 		r.Header.Set(HeaderTimeout, strconv.FormatInt(max(1, time.Until(deadline).Milliseconds()), 10))

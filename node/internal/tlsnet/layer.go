@@ -64,6 +64,11 @@ func (s *layer) Expires() uint64 {
 	return uint64(min(clients.Unix(), peers.Unix()))
 }
 
+// Certifies reports whether the certificate that clients see is valid for a host name.
+func (s *layer) Certifies(name string) bool {
+	return s != nil && s.clients.Current().Chain[0].VerifyHostname(name) == nil
+}
+
 func hostOf(address string) string {
 	host, _, _ := net.SplitHostPort(address) // Config.Validate has seen it
 	return host

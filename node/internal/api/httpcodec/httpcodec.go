@@ -7,12 +7,25 @@ import (
 	"path"
 	"strings"
 
+	"rift/internal/base/httphost"
 	"rift/node/internal/kv"
+	"rift/node/internal/peers"
 )
 
-// Strict returns a handler that serves the routes of mux, and rejects all other requests. Wrap
-// turns a function that returns the rejection into a handler.
-func Strict(mux *http.ServeMux, wrap func(func(http.ResponseWriter, *http.Request) error) http.Handler) http.Handler {
+// Hosts are the names by which clients may reach a server, besides localhost and IP addresses.
+type Hosts struct {
+	Names     []string               // with or without ports
+	Certified func(name string) bool // whether the server's certificate has a name; may be nil
+}
+
+// accepts reports whether a request's Host header names this server.
+func (h Hosts) accepts(host string) bool {
+	return host == peers.Host || httphost.IsKnown(host, h.Names...) || h.Certified != nil && h.Certified(httphost.Name(host))
+}
+
+// Strict returns a handler that serves the routes of mux to requests for one of the hosts, and
+// rejects all other requests. Wrap turns a function that returns the rejection into a handler.
+func Strict(mux *http.ServeMux, hosts Hosts, wrap func(func(http.ResponseWriter, *http.Request) error) http.Handler) http.Handler {
 	mux.Handle("/", wrap(func(_ http.ResponseWriter, r *http.Request) error {
 		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
 			if _, pattern := mux.Handler(&http.Request{Method: method, URL: r.URL, Host: r.Host}); pattern != "" && pattern != "/" {
@@ -26,6 +39,11 @@ func Strict(mux *http.ServeMux, wrap func(func(http.ResponseWriter, *http.Reques
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		setBodyDeadline(w, r)
+		if !hosts.accepts(r.Host) { // without wrap, which would add the leader's address
+			WriteError(w, kv.Definite(kv.CodePermissionDenied,
+				"unknown host %q: use an IP address, or start the server with -allow-host %s", r.Host, httphost.Name(r.Host)))
+			return
+		}
 		// The mux would redirect such a path, and clients would then repeat a PUT as a GET.
 		if p := r.URL.EscapedPath(); p != "/" && path.Clean(p) != strings.TrimSuffix(p, "/") {
 			unclean.ServeHTTP(w, r)

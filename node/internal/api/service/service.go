@@ -29,7 +29,9 @@ type Parts struct {
 	Load    *load.Load
 	Logger  *slog.Logger
 	Expires func() uint64 // earliest certificate expiry as Unix time; 0 without TLS
-	Failed  func(error)   // reports a fatal error of a server
+	// Certifies reports whether the node's certificate has a host name; it may be nil.
+	Certifies func(name string) bool
+	Failed    func(error) // reports a fatal error of a server
 }
 
 // A Service carries out requests on a node, whichever protocol they arrived by.

@@ -173,7 +173,7 @@ func (c *Client) send(ctx context.Context, cn *conn, r *Request) (*http.Response
 		timeout := cmp.Or(r.Timeout, time.Until(deadline)/20*19)
 		header.Set(peers.HeaderTimeout, strconv.FormatInt(max(1, timeout.Milliseconds()), 10))
 	}
-	out := &http.Request{Method: r.Method, URL: &url.URL{Opaque: r.Target}, Host: "node", Header: header}
+	out := &http.Request{Method: r.Method, URL: &url.URL{Opaque: r.Target}, Host: peers.Host, Header: header}
 	if len(r.Body) > 0 {
 		out.Body, out.ContentLength = io.NopCloser(bytes.NewReader(r.Body)), int64(len(r.Body))
 	}

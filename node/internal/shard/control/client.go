@@ -102,6 +102,7 @@ func (c *client) send(ctx context.Context, address string, x call) error {
 	if err != nil {
 		return err
 	}
+	r.Host = peers.Host
 	r.Header.Set(peers.HeaderJoinToken, c.joinToken)
 	if x.linearizable {
 		r.Header.Set(shard.LinearizableHeader, "true")
