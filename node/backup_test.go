@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"rift/node/internal/backup"
+	"rift/node/internal/command"
 	"rift/node/internal/kv"
 	"rift/node/internal/nodetest"
 	"rift/node/internal/state"
@@ -79,6 +81,89 @@ func TestABackupBecomesANewCluster(t *testing.T) {
 			t.Errorf("%v, want %q", err, says)
 		}
 	}
+}
+
+// restored restores a backup with the default options, and runs f on the new cluster.
+func restored(t *testing.T, path string, f func(c *testCluster)) {
+	t.Helper()
+	config := diskConfig(t)
+	if _, err := backup.Restore(backup.Restoration{From: path}, config, LocalHost(), nodetest.Logger(t)); err != nil {
+		t.Fatal(err)
+	}
+	onDisk(t, config, f)
+}
+
+// TestNoRevisionIsIssuedTwice restores one backup twice, and then the backup of a restored cluster.
+func TestNoRevisionIsIssuedTwice(t *testing.T) {
+	var last uint64
+	var backups []string
+	backUpAndWrite := func(c *testCluster) {
+		backups = append(backups, c.backupOf("n1"))
+		for range 3 {
+			c.must("n1", "PUT", "/v1/kv/lock", "held")
+			revision := c.statusOf("n1").Revision
+			if revision <= last || revision >= 1<<53 {
+				t.Fatalf("revision %d follows %d", revision, last)
+			}
+			last = revision
+		}
+	}
+	backUpAndWrite(newCluster(t, 1, nil))
+	for _, i := range []int{0, 0, 1, 0} {
+		restored(t, backups[i], backUpAndWrite)
+	}
+}
+
+// TestRevisionsAfterTheBackupAreLost has clients return with a revision that the backup lacks.
+func TestRevisionsAfterTheBackupAreLost(t *testing.T) {
+	old := newCluster(t, 1, nil)
+	old.must("n1", "PUT", "/v1/kv/city", "Paris")
+	old.must("n1", "PUT", "/v1/kv/city", "Rome")
+	var again string
+	restored(t, old.backupOf("n1"), func(c *testCluster) { again = c.backupOf("n1") })
+	restored(t, again, func(c *testCluster) {
+		c.must("n1", "PUT", "/v1/kv/city", "Oslo")
+		for _, target := range []string{"/v1/kv/city?revision=3", "/v1/kv?revision=3", "/v1/watch?revision=4"} {
+			if got := c.call("n1", "GET", target, ""); got.status != http.StatusGone || got.failure().Revision < 1<<50 {
+				t.Errorf("%s: %s", target, got.body)
+			}
+		}
+		for target, want := range map[string]string{
+			"/v1/kv/city?revision=1": "Paris", "/v1/kv/city?revision=2": "Rome", "/v1/watch?revision=3": "Oslo",
+		} {
+			if got := c.must("n1", "GET", target, "").body; !strings.Contains(got, want) {
+				t.Errorf("%s: got %s, want %s", target, got, want)
+			}
+		}
+		n := c.nodes["n1"].node
+		past := command.Command{Op: command.OpGet, Key: "city", Range: &command.Range{Past: true, Revision: 3}}
+		x := &command.Transaction{Then: []command.Command{past}}
+		_, rangeErr := n.RangeFrom(t.Context(), n.Machine.State(), &past)
+		_, writeErr := n.WriteTransaction(t.Context(), x)
+		if read := n.Machine.State().Evaluate(x); read.Refused == nil || !kv.HasCode(rangeErr, kv.CodeCompacted) || !kv.HasCode(writeErr, kv.CodeCompacted) {
+			t.Errorf("reads of etcd's API: %+v, %v, %v", read, rangeErr, writeErr)
+		}
+	})
+}
+
+// TestSkippedRevisionsUseUpNoHistory waits for the first compaction after a restore.
+func TestSkippedRevisionsUseUpNoHistory(t *testing.T) {
+	old := newCluster(t, 1, nil)
+	for _, city := range []string{"Paris", "Rome", "Oslo", "Bern"} {
+		old.must("n1", "PUT", "/v1/kv/city", city)
+	}
+	config := diskConfig(t)
+	config.HistoryRevisions = 2
+	if _, err := backup.Restore(backup.Restoration{From: old.backupOf("n1")}, config, LocalHost(), nodetest.Logger(t)); err != nil {
+		t.Fatal(err)
+	}
+	onDisk(t, config, func(c *testCluster) {
+		compacted := func() uint64 { return c.nodes["n1"].node.Machine.State().Compacted() }
+		nodetest.Await(t, "a compaction", func() bool { return compacted() > 0 })
+		if compacted() != 2 {
+			t.Errorf("compacted up to revision %d, want 2", compacted())
+		}
+	})
 }
 
 // TestADamagedBackupIsRefused flips bits, and cuts the file, at places all over it.

@@ -26,16 +26,20 @@ func TestReleasedData(t *testing.T) {
 			t.Chdir(dir) // the configuration has relative paths
 			cluster := releasedCluster(t, dir)
 			want := parseListing(t, read(t, onlyFile(t, dir, "*listing.json")))
-			check := func() {
+			check := func(restored bool) {
 				t.Helper()
 				cluster.call(t, "start").want(t, 0, "ready")
 				got := cluster.call(t, "list", "--json")
 				got.want(t, 0)
-				parseListing(t, got.out).compare(t, want)
+				listed := parseListing(t, got.out)
+				listed.compare(t, want)
+				if listed.Revision < want.Revision || listed.Revision > want.Revision != restored {
+					t.Fatalf("revision %d after revision %d; only a restore must skip revisions", listed.Revision, want.Revision)
+				}
 				cluster.call(t, "put", "written", "by this version").want(t, 0)
 				cluster.call(t, "stop").want(t, 0)
 			}
-			check()
+			check(false)
 			backups, err := filepath.Glob(filepath.Join(dir, "*.backup"))
 			if err != nil {
 				t.Fatal(err)
@@ -45,7 +49,7 @@ func TestReleasedData(t *testing.T) {
 					t.Fatal(err)
 				}
 				cluster.call(t, "restore", backup).want(t, 0)
-				check()
+				check(true)
 			}
 		})
 	}
@@ -90,9 +94,8 @@ func parseListing(t *testing.T, text string) listing {
 // compare fails the test at the first difference.
 func (l listing) compare(t *testing.T, want listing) {
 	t.Helper()
-	if l.Count != want.Count || l.Revision != want.Revision || len(l.Items) != len(want.Items) {
-		t.Fatalf("%d keys at revision %d, %d listed; want %d at revision %d, %d listed",
-			l.Count, l.Revision, len(l.Items), want.Count, want.Revision, len(want.Items))
+	if l.Count != want.Count || len(l.Items) != len(want.Items) {
+		t.Fatalf("%d keys, %d listed; want %d, %d listed", l.Count, len(l.Items), want.Count, len(want.Items))
 	}
 	for i, item := range l.Items {
 		if !reflect.DeepEqual(item, want.Items[i]) {

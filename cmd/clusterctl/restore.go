@@ -29,7 +29,7 @@ data_dir/ALIAS/data away. Old tokens are not valid in the new cluster; see docs/
 			return a.restore(config, node.Restoration{From: args[0], SkipRevisions: skip})
 		}),
 	}
-	c.Flags().Uint64Var(&skip, "skip-revisions", 0, "number of revisions to skip; use more than the old cluster has written since the backup")
+	c.Flags().Uint64Var(&skip, "skip-revisions", 0, "continue this many revisions after the backup's, instead of from the current time in microseconds")
 	return c
 }
 

@@ -23,7 +23,7 @@ warning: created 1 lease for 1 key with a time to live
 warning: left out the content type of 1 value
 warning: left out 1 session`},
 		{"from-etcd -json DIR/etcd DIR/second", `"etcd_revision": 4`},
-		{"restore -from DIR/second -id n1 -raddr 127.0.0.1:1 DIR/new", "at revision 3"},
+		{"restore -from DIR/second -id n1 -raddr 127.0.0.1:1 DIR/new", "restored 2 keys"},
 	} {
 		code, stdout, stderr := try(strings.Fields(strings.ReplaceAll(step.args, "DIR", dir))...)
 		if code != 0 || !strings.Contains(stdout, step.says) {

@@ -53,12 +53,12 @@ Usage:
   node restore -from FILE -id ID -raddr IP:PORT [flags] DATA_DIR
 
 The new cluster has all replicated data: keys with their history, leases, sessions, users and roles.
-Its revisions continue from the backup's, and old tokens are invalid. This node is its only member;
-others join with -join and an empty data directory.
+Its revisions continue from the current time in microseconds, so that none is issued twice, and old
+tokens are invalid. This node is its only member; others join with -join and an empty data directory.
 To take a backup, use GET /v1/backup or 'clusterctl backup'.
 %s
 Examples:
-  curl -fo kv.backup 10.0.0.1:8001/v1/backup
+  (umask 077; curl -fo kv.backup 127.0.0.1:8001/v1/backup)
   node restore -from kv.backup -id n1 -raddr 127.0.0.1:9001 data/n1
   node -id n1 -haddr 127.0.0.1:8001 -raddr 127.0.0.1:9001 data/n1
 `
@@ -76,7 +76,7 @@ func restoreFlags(r *node.Restoration, c *node.Config) flagTable {
 		{"cluster-id ID", &c.ClusterID, "ID of the new cluster; must differ from the old one (default: random)"},
 		{
 			"skip-revisions N", &r.SkipRevisions,
-			"skip N revisions; use more than the old cluster has had since the backup, so that no revision or fencing token is reused",
+			"continue N revisions after the backup's, instead of from the time; N must exceed all revisions issued or skipped since",
 		},
 		{"log-store NAME", &c.LogStore, "wal or boltdb (default wal)"},
 		{"storage NAME", &c.Storage, "use lsm to restore more keys than fit in memory; the result is the same (default memory)"},

@@ -48,7 +48,7 @@ func TestABackupGoesThroughTheCommandLine(t *testing.T) {
 	for _, step := range []struct{ args, says string }{
 		{"verify " + dir + "/old", "log: entries 1 to "},
 		{"verify " + backup, "1 keys at revision 1"},
-		{"restore -from " + backup + " -id n7 -raddr 127.0.0.1:1 " + dir + "/new", "restored 1 keys at revision 1: n7 is the only member in the new cluster"},
+		{"restore -from " + backup + " -id n7 -raddr 127.0.0.1:1 -skip-revisions 9 " + dir + "/new", "restored 1 keys at revision 10: n7 is the only member in the new cluster"},
 		{"verify -json " + dir + "/new", `"starts": true`},
 	} {
 		if code, stdout, stderr := try(strings.Fields(step.args)...); code != 0 || !strings.Contains(stdout, step.says) {

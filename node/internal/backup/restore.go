@@ -8,10 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"rift/node/internal/config"
+	"rift/node/internal/shard"
 	"rift/node/internal/state"
 	"rift/node/internal/storage"
 )
@@ -19,9 +21,31 @@ import (
 // A Restoration has the options of Restore.
 type Restoration struct {
 	From string // the backup file
-	// SkipRevisions advances the new cluster's revision. If it exceeds the number of revisions that
-	// the old cluster has had since the backup, no revision or fencing token is ever reused.
+	// SkipRevisions is added to the backup's revision. It must exceed the number of revisions that
+	// any cluster has issued or skipped since. If it is 0, the new cluster's revisions continue
+	// from the current time in microseconds since 1970.
 	SkipRevisions uint64
+}
+
+// skip returns how many revisions to skip after that of the backup.
+//
+// Revisions are fencing tokens, so the new cluster must begin above all that were ever issued. A
+// backup cannot know those: it may have been restored before. But no cluster averages a million
+// revisions a second, so the clock in microseconds is ahead of every cluster, including restored
+// ones. It stays below shard.MaxRevision until the year 2112.
+func (r Restoration) skip(backup uint64, now time.Time) (uint64, error) {
+	if r.SkipRevisions > 0 {
+		if r.SkipRevisions > shard.MaxRevision {
+			return 0, fmt.Errorf("invalid -skip-revisions %d: must be at most %d", r.SkipRevisions, uint64(shard.MaxRevision))
+		}
+		return r.SkipRevisions, nil
+	}
+	first := uint64(max(now.UnixMicro(), 0))
+	if first <= backup || first > shard.MaxRevision {
+		return 0, fmt.Errorf("the clock shows %s, which gives the revision %d, but it must be from %d to %d; correct the clock, or pass -skip-revisions",
+			now.UTC().Format(time.DateTime), first, backup+1, uint64(shard.MaxRevision))
+	}
+	return first - backup, nil
 }
 
 // Restore creates a node's data directory from a backup. The result is a new cluster with all
@@ -31,6 +55,9 @@ type Restoration struct {
 func Restore(r Restoration, c config.Config, host config.Host, logger *slog.Logger) (Info, error) {
 	about, err := Verify(r.From) // first, so that nothing is made of one that is damaged
 	if err != nil {
+		return about, err
+	}
+	if r.SkipRevisions, err = r.skip(about.Revision, time.Now()); err != nil {
 		return about, err
 	}
 	if c.ClusterID == "" {

@@ -212,6 +212,9 @@ func (n *Node) WriteTransaction(ctx context.Context, x *command.Transaction) (st
 }
 
 func (n *Node) commitTransaction(ctx context.Context, x *command.Transaction) (state.Result, error) {
+	if refused := n.Machine.State().CheckPastReads(x); refused != nil {
+		return state.Result{}, refused
+	}
 	results, err := n.Commit(ctx, command.Command{Op: command.OpTxn, Txn: x})
 	if err != nil {
 		return state.Result{}, err

@@ -55,7 +55,7 @@ func (n *Node) keepHistoryShort(ctx context.Context) {
 			return
 		}
 		s := n.Machine.State()
-		if n.config.HistoryRevisions > 0 && s.Shards != nil { // skipped revisions do not count
+		if n.config.HistoryRevisions > 0 { // skipped revisions do not count
 			keep.revisions = max(n.config.HistoryRevisions, s.RevisionsFor(n.config.HistoryRevisions))
 		}
 		// By number, a tenth more is kept, so that not every tick is a log entry.

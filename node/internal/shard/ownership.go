@@ -39,6 +39,10 @@ type Tenure struct {
 	Target string `json:"target,omitempty"` // the next owner
 }
 
+// MaxRevision is the highest revision that a cluster may skip to. It keeps revisions far from
+// overflow, and exact in JavaScript.
+const MaxRevision = 1 << 52
+
 // Now stands for the present where a revision is expected.
 const Now = math.MaxUint64
 

@@ -114,20 +114,3 @@ func (b Builder) Finish(compacted uint64, policy *auth.Policy) *State {
 	}
 	return b.t.commit()
 }
-
-// Transplanted returns the state as the initial state of a new cluster: at log index 1, without
-// members, and with the revision advanced by skip. The old cluster's tokens become invalid.
-func (s *State) Transplanted(cluster string, skip uint64) (*State, error) {
-	t := s.transition()
-	t.next.Index, t.next.Cluster, t.next.Members = 1, cluster, map[string]string{}
-	t.next.Revision += skip
-	if s.Shards != nil {
-		t.setPolicySource("") // the next copy replaces the new secret
-	}
-	if t.next.Auth.On() {
-		if r := t.nextPolicy(&auth.Change{Action: auth.Enable, Secret: auth.NewSecret()}); r.denied != nil {
-			return nil, fmt.Errorf("invalidate the old cluster's tokens: %w", r.denied)
-		}
-	}
-	return t.commit(), nil
-}

@@ -165,6 +165,10 @@ func (s *State) checkExport(v shard.Move, at shard.Cursor) (frozen bool, err err
 	case at.Batches > 0 && at.Revision < s.HistoryBase():
 		return false, CompactedError(at.Revision, s.HistoryBase())
 	}
+	// After a restore, the target may have copied changes that the source's backup lacks.
+	if refused := s.CheckGaps(at.Revision + uint64(min(at.Skip, 1))); refused != nil {
+		return false, refused
+	}
 	return begun, nil
 }
 

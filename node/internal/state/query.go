@@ -66,6 +66,9 @@ func (s *State) Readable(revision uint64) (uint64, error) {
 	if revision == 0 {
 		return s.Revision, nil
 	}
+	if refused := s.CheckGaps(revision); refused != nil {
+		return 0, refused
+	}
 	return revision, s.CheckRevision(revision)
 }
 

@@ -33,9 +33,6 @@ func (t *transition) keepShards(o *shard.Ownership) {
 	t.next.Shards = o
 }
 
-// maxRaise keeps revisions far from overflow, and exact in JavaScript.
-const maxRaise = 1 << 52
-
 // NeedsStep reports whether a step may change the state, or returns why it is refused.
 func (s *State) NeedsStep(step *shard.Step) (bool, error) {
 	o := s.Shards
@@ -51,8 +48,8 @@ func (s *State) NeedsStep(step *shard.Step) (bool, error) {
 	case shard.SetPolicy:
 		return s.needsPolicy(step.Policy)
 	case shard.Raise:
-		if step.Revision > maxRaise {
-			return false, kv.Definite(kv.CodeBadRequest, "invalid revision %d: must be at most %d", step.Revision, uint64(maxRaise))
+		if step.Revision > shard.MaxRevision {
+			return false, kv.Definite(kv.CodeBadRequest, "invalid revision %d: must be at most %d", step.Revision, uint64(shard.MaxRevision))
 		}
 		return step.Revision > s.Revision, nil
 	case shard.Receive, shard.Import, shard.Freeze, shard.Cancel, shard.Clear:
@@ -101,8 +98,8 @@ func (t *transition) setPolicySource(cluster string) {
 	t.keepShards(&o)
 }
 
-// RevisionsFor returns how many of the latest revisions hold the last n changes. In a group, which
-// skips revisions, they may be far more than n.
+// RevisionsFor returns how many of the latest revisions hold the last n changes. Groups and restores
+// skip revisions, so they may be far more than n.
 func (s *State) RevisionsFor(n uint64) uint64 {
 	if s.log.next-s.log.first <= n {
 		return s.Revision
@@ -221,7 +218,7 @@ func (s *State) QueryOwned(q *Query, limit shard.Span, hold func(bytes int) erro
 		}
 		revision = max(revision, t.Ready) // no client changed the keys between First and Ready
 	}
-	if err := s.CheckRevision(revision); err != nil {
+	if _, err := s.Readable(revision); err != nil {
 		return nil, err
 	}
 	if !s.Shards.Hash {

@@ -176,7 +176,9 @@ func (d defects) fill(s *State, r *snapshotReader) (*State, error) {
 }
 
 // decodeRecords sets the fields that hold a record ready for use.
-func (s *State) decodeRecords() error { return errors.Join(s.readPolicy(), s.readSpaceRecord()) }
+func (s *State) decodeRecords() error {
+	return errors.Join(s.readPolicy(), s.readSpaceRecord(), s.readGaps())
+}
 
 // A snapshotReader remembers its first error, so that callers check once.
 type snapshotReader struct {

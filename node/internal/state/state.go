@@ -68,6 +68,7 @@ type State struct {
 	Auth *auth.Policy
 	// the keys that this group of a sharded deployment serves; nil in a plain cluster
 	Shards *shard.Ownership
+	gaps   []gap // the revisions that restores have skipped
 }
 
 func newState() *State {

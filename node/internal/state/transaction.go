@@ -23,7 +23,7 @@ const (
 
 // Evaluate evaluates a read-only transaction.
 func (s *State) Evaluate(x *command.Transaction) *Outcome {
-	if refused := s.checkOwned(&command.Command{Op: command.OpTxn, Txn: x}); refused != nil {
+	if refused := cmp.Or(s.checkOwned(&command.Command{Op: command.OpTxn, Txn: x}), s.CheckPastReads(x)); refused != nil {
 		return &Outcome{Refused: refused}
 	}
 	if !s.fits(x) {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"math"
 	"slices"
@@ -18,7 +19,7 @@ type RangeAnswer struct {
 
 // Range runs a get of a range. Hold reserves memory for the values, as in Query.
 func (s *State) Range(c *command.Command, hold func(bytes int) error) (*RangeAnswer, error) {
-	if refused := s.checkOwned(c); refused != nil {
+	if refused := cmp.Or(s.checkOwned(c), s.checkPastRead(c)); refused != nil {
 		return nil, refused
 	}
 	return s.getRange(c, s.budget(hold))

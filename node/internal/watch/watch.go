@@ -208,7 +208,7 @@ func (w *Watcher) collect(s *state.State, last uint64, visible func(*state.Chang
 }
 
 // resume returns the tenures of the watcher's next revision, if the state is a group's. It fails if
-// the changes of that revision are another group's, or compacted.
+// the changes of that revision are another group's, compacted, or lost in a restore.
 func (w *Watcher) resume(s *state.State) ([]shard.Tenure, error) {
 	tenures, refused := s.Tenures(kv.Range{From: w.request.From, To: w.request.To}, w.limit, w.heard+1)
 	if refused != nil {
@@ -227,6 +227,10 @@ func (w *Watcher) resume(s *state.State) ([]shard.Tenure, error) {
 			"the changes after revision %d have been compacted; read the keys at revision %d, then watch from %d", w.heard, base, base+1)
 		e.Revision = base + 1
 		return nil, e
+	}
+	if refused := s.CheckGaps(w.heard); refused != nil {
+		refused.Revision++ // as after a compaction, the watch resumes after the revision to read
+		return nil, refused
 	}
 	return tenures, nil
 }
