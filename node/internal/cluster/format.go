@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 
 	"github.com/hashicorp/raft"
 
@@ -51,9 +52,20 @@ func (n *Node) raiseFormat(ctx context.Context, format int) error {
 	return err
 }
 
-// checkFormat returns an error unless a member's last handshake named at least the given format.
+// understands reports whether a member's last handshake named at least the given format.
+func (n *Node) understands(member raft.Server, format int) bool {
+	known, _ := n.stream.formats.Load(string(member.ID))
+	return string(member.ID) == n.config.ID || known != nil && known.(int) >= format
+}
+
+// allUnderstand reports whether every member is known to understand a format. It asks no member.
+func (n *Node) allUnderstand(format int) bool {
+	return !slices.ContainsFunc(n.configuration().Servers, func(member raft.Server) bool { return !n.understands(member, format) })
+}
+
+// checkFormat returns an error unless a member understands a format. In doubt, it asks the member.
 func (n *Node) checkFormat(ctx context.Context, member raft.Server, format int) error {
-	if known, _ := n.stream.formats.Load(string(member.ID)); string(member.ID) == n.config.ID || known != nil && known.(int) >= format {
+	if n.understands(member, format) {
 		return nil
 	}
 	answer, err := n.stream.ask(ctx, string(member.Address), forProbe)

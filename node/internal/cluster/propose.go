@@ -253,6 +253,10 @@ func proposalError(err error) *kv.Error {
 // Commit commits the caller's commands on this node, which must be the leader. Each result has its
 // own refusal.
 func (n *Node) Commit(ctx context.Context, commands ...command.Command) ([]state.Result, error) {
+	commands, err := n.withOwners(ctx, commands)
+	if err != nil {
+		return nil, err
+	}
 	if err := n.requireFormat(ctx, commands); err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"slices"
 
 	"github.com/hashicorp/raft"
 
@@ -37,15 +38,44 @@ func (n *Node) Administers(ctx context.Context) error {
 	return s.Allowed(ctx, (*auth.Policy).AllowAdmin)
 }
 
+// stateForToken returns the state by which to identify the caller of a write.
+func (n *Node) stateForToken(ctx context.Context) (*state.State, error) {
+	if state.TokenOf(ctx) != "" && n.catchingUp() {
+		return n.View(ctx)
+	}
+	return n.Machine.State(), nil
+}
+
+// withOwners makes the caller the owner of the leases that the commands grant. While a member is
+// too old for that, leases get no owner, so that clients keep working during an upgrade.
+func (n *Node) withOwners(ctx context.Context, commands []command.Command) ([]command.Command, error) {
+	if !slices.ContainsFunc(commands, func(c command.Command) bool { return c.GrantsLease() }) {
+		return commands, nil
+	}
+	s, err := n.stateForToken(ctx)
+	if err != nil {
+		return nil, err
+	}
+	who, _ := s.Claimant(ctx) // authored refuses an invalid token
+	if who == nil || !s.Auth.On() || s.Format() < command.Format4 && !n.allUnderstand(command.Format4) {
+		return commands, nil
+	}
+	commands = slices.Clone(commands)
+	for i := range commands {
+		if commands[i].GrantsLease() {
+			commands[i].Owner = who.User
+		}
+	}
+	return commands, nil
+}
+
 // authored attaches the caller's identity to the commands, if authentication is on. It rejects
 // those that are certain to be denied, so that they do not fill the log.
 func (n *Node) authored(ctx context.Context, commands []command.Command) ([]command.Command, error) {
-	if state.TokenOf(ctx) != "" && n.catchingUp() {
-		if _, err := n.View(ctx); err != nil {
-			return nil, err
-		}
+	s, err := n.stateForToken(ctx)
+	if err != nil {
+		return nil, err
 	}
-	s := n.Machine.State()
 	if !s.Auth.On() {
 		return commands, nil
 	}

@@ -31,6 +31,9 @@ func EncodeEntry(e Entry) []byte {
 // Size returns an upper bound on the length of the encoded command.
 func (c *Command) Size() int {
 	size := 6 + 4*binary.MaxVarintLen32 + len(c.Key) + len(c.Value) + len(c.PrevValue) + len(c.ContentType) + 3*binary.MaxVarintLen64
+	if c.Owner != "" {
+		size += binary.MaxVarintLen32 + len(c.Owner)
+	}
 	if c.Range != nil {
 		size += c.Range.size()
 	}
@@ -91,6 +94,9 @@ func appendCommands(b []byte, commands []Command) []byte {
 		}
 		if extensions&hasRange != 0 {
 			b = c.Range.appendTo(b)
+		}
+		if extensions&hasOwner != 0 {
+			b = codec.AppendString(b, c.Owner)
 		}
 	}
 	return b
@@ -191,6 +197,9 @@ func decodeCommand(d *codec.Decoder, depth int, allowed func(Op) bool) (c Comman
 	if extensions&hasRange != 0 {
 		c.Range = decodeRange(d)
 	}
+	if extensions&hasOwner != 0 {
+		c.Owner = d.String()
+	}
 	return c, nil
 }
 
@@ -201,6 +210,7 @@ const (
 	hasLease
 	hasFlags
 	hasRange
+	hasOwner
 	allExtensions = 1<<iota - 1
 )
 
@@ -216,6 +226,9 @@ func (c *Command) extensions() (bits uint64) {
 	}
 	if c.Range != nil {
 		bits |= hasRange
+	}
+	if c.Owner != "" {
+		bits |= hasOwner
 	}
 	return bits
 }

@@ -64,6 +64,7 @@ type Command struct {
 	Txn         *Transaction // for OpTxn, which has no other fields
 	ContentType string       // for OpPut; may be empty
 	Lease       uint64       // for OpPut; 0 means none
+	Owner       string       // for an OpLease that grants, the user who owns the lease; may be empty
 	Target      Target
 	Relation    Relation
 	Flags       Flags

@@ -110,6 +110,11 @@ func (c *Command) LeaseChange() (what byte, ttl time.Duration) {
 	return c.Value[0], decodeDuration(c.Value[1:])
 }
 
+// GrantsLease reports whether the command grants a lease.
+func (c *Command) GrantsLease() bool {
+	return c.Op == OpLease && (c.Value[0] == LeaseGrant || c.Value[0] == LeaseCreate)
+}
+
 // Duration returns what the value of an opSession or an opAge says; 0 if it is empty.
 func (c *Command) Duration() time.Duration { return decodeDuration(c.Value) }
 

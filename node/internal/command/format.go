@@ -16,8 +16,10 @@ const (
 	Format2 = 2
 	// Format3 adds shards, and sessions with a chosen id.
 	Format3 = 3
+	// Format4 adds the owners of leases.
+	Format4 = 4
 
-	MaxFormat = Format3 // the newest format that this program understands
+	MaxFormat = Format4 // the newest format that this program understands
 )
 
 // SetFormat records that every member understands a format.
@@ -25,6 +27,9 @@ func SetFormat(format int) Command { return Command{Op: OpFormat, Value: strconv
 
 // Format returns the oldest log format that has a client's command.
 func (c *Command) Format() int {
+	if c.Owner != "" {
+		return Format4
+	}
 	if c.Op == OpShard || c.Op == OpSession && c.Condition != Always {
 		return Format3
 	}

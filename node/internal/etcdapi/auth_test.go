@@ -57,6 +57,11 @@ func TestRights(t *testing.T) {
 	fails(ann.KeepAliveOnce(ctx, lease))(t, denied)
 	fails(ann.Put(ctx, "w", "", clientv3.WithLease(lease)))(t, denied)
 	fails(ann.Leases(ctx))(t, denied)
+	empty := must(root.Grant(ctx, 600))(t).ID
+	fails(ann.Revoke(ctx, empty))(t, denied)
+	fails(ann.Put(ctx, "w", "", clientv3.WithLease(empty)))(t, denied)
+	must(root.Put(ctx, "w", "", clientv3.WithLease(empty)))(t)
+	must(ann.Revoke(ctx, empty))(t) // she may write all of its keys
 	fails(ann.UserGrantRole(ctx, "ann", "root"))(t, denied)
 	fails(ann.UserGet(ctx, "root"))(t, denied)
 	fails(ann.MemberRemove(ctx, 1))(t, denied)

@@ -209,6 +209,39 @@ func TestLeasesAndSessionsSpanGroups(t *testing.T) {
 	ann.expect("POST /v1/compact?revision=1000", "permission_denied")
 }
 
+// The lease has one key that ann may write in g1, and none in g2.
+func TestOnlyItsOwnerUsesALeaseInAGroup(t *testing.T) {
+	t.Parallel()
+	g1, g2 := startNode(t, "g1"), startNode(t, "g2")
+	g := startGateway(t, inFrontOfGroups(false, startNode(t, "meta"), g1, g2))
+	root, ann := g.enableAuth()
+	root.expect(`PUT /v1/auth/roles/r {"permissions":[{"from":"a","to":"y","access":"read-write"}]}`)
+	root.expect(`PUT /v1/auth/users/bob {"password":"pw","roles":["r"]}`)
+	bob := g
+	bob.token = decode[struct{ Token string }](g, `POST /v1/auth/token {"user":"bob","password":"pw"}`).Token
+	const id = "0000000000000001"
+	bob.expect("PUT /v1/leases/" + id + "?ttl=1h")
+	bob.expect("PUT /v1/kv/a?lease=" + id)
+	bob.expect("POST /v1/leases/" + id + "/keepalive")
+
+	for _, at := range []struct {
+		server
+		key string
+	}{{g1, "b"}, {g2, "n"}, {g, "n"}} {
+		at.token = ann.token
+		at.expect("DELETE /v1/leases/"+id, "permission_denied")
+		at.expect("POST /v1/leases/"+id+"/keepalive", "permission_denied")
+		at.expect("PUT /v1/kv/"+at.key+"?lease="+id, "permission_denied")
+		at.expect(fmt.Sprintf(`POST /v1/txn {"then":[{"op":"put","key":%q,"value":"","lease":%q}]}`, at.key, id), "permission_denied")
+	}
+
+	g2.token = bob.token
+	g2.expect("PUT /v1/kv/n?lease=" + id)
+	root.expect("POST /v1/leases/" + id + "/keepalive")
+	bob.expect("DELETE /v1/leases/" + id)
+	root.expect("GET /v1/kv", `"count":0`)
+}
+
 // On a ring, the keys of a lock are in several groups, and often get the same revision.
 func TestLockOnARing(t *testing.T) {
 	t.Parallel()

@@ -90,14 +90,17 @@ func bug(name string) option { return func(c *node.GatewayConfig) { c.Bugs = []s
 // shards starts the groups meta, g1 and g2, of one node each. Unless they form a ring, g1 has the
 // keys before "m".
 func shards(t *testing.T, ring bool) (_ option, meta server) {
-	meta, layout := startNode(t, "meta"), shard.Layout{Hash: ring}
+	meta = startNode(t, "meta")
+	return inFrontOfGroups(ring, meta, startNode(t, "g1"), startNode(t, "g2")), meta
+}
+
+// inFrontOfGroups is like shards, for nodes that are running.
+func inFrontOfGroups(ring bool, meta, g1, g2 server) option {
+	layout := shard.Layout{Hash: ring, Groups: []shard.Group{{Name: "g1", Nodes: []string{g1.address}}, {Name: "g2", Nodes: []string{g2.address}}}}
 	if !ring {
 		layout.Splits = []string{"m"}
 	}
-	for _, name := range []string{"g1", "g2"} {
-		layout.Groups = append(layout.Groups, shard.Group{Name: name, Nodes: []string{startNode(t, name).address}})
-	}
-	return func(c *node.GatewayConfig) { c.Shards.Meta, c.Shards.Layout = []string{meta.address}, layout }, meta
+	return func(c *node.GatewayConfig) { c.Shards.Meta, c.Shards.Layout = []string{meta.address}, layout }
 }
 
 // must returns a value whose error would make the rest of a test pointless.

@@ -96,7 +96,9 @@ func (b Builder) Add(v KeyVersion) error {
 }
 
 // AddLease adds a lease with all of its time to live left.
-func (b Builder) AddLease(id uint64, ttl time.Duration) { b.t.extendLease(command.FormatID(id), ttl) }
+func (b Builder) AddLease(id uint64, ttl time.Duration) {
+	b.t.extendLease(command.FormatID(id), Lease{Ttl: ttl})
+}
 
 // Finish returns the state, compacted at a revision. The policy may be nil. The Builder must not be
 // used again.

@@ -22,12 +22,12 @@ const leaseRecord recordKind = "lease"
 type Lease struct {
 	Ttl     time.Duration
 	expires uint64 // replicated time
+	owner   string // the user who granted it; empty if that is not known
 }
 
 func readLease(kept string) Lease {
 	d := codec.NewDecoder([]byte(kept))
-	expires := d.Fixed()
-	return Lease{time.Duration(d.Uvarint()), expires}
+	return Lease{expires: d.Fixed(), Ttl: time.Duration(d.Uvarint()), owner: string(d.Rest())}
 }
 
 // A LeaseStatus describes a lease to clients.
@@ -74,30 +74,30 @@ func eachBound(bound ordered.Tree[struct{}], lease uint64, f func(key string)) {
 func (t *transition) changeLease(c *command.Command) Result {
 	change, ttl := c.LeaseChange()
 	if change == command.LeaseGrant {
-		return t.extendLease(c.Key, ttl)
+		return t.extendLease(c.Key, Lease{Ttl: ttl, owner: c.Owner})
 	}
 	kept, ok := t.record(leaseRecord, c.Key)
 	switch {
 	case change == command.LeaseCreate && ok:
 		return t.refuse(kv.CodeLeaseExists, "lease %s already exists", c.Key)
 	case change == command.LeaseCreate:
-		return t.extendLease(c.Key, ttl)
+		return t.extendLease(c.Key, Lease{Ttl: ttl, owner: c.Owner})
 	case !ok:
 		return Result{Cluster: t.next.Revision, refused: noLease(c.Key)}
 	case change == command.LeaseKeep && t.defects.LostRenewal:
 		return Result{Applied: true, Cluster: t.next.Revision, TTL: readLease(kept).Ttl}
 	case change == command.LeaseKeep:
-		return t.extendLease(c.Key, readLease(kept).Ttl)
+		return t.extendLease(c.Key, readLease(kept))
 	}
 	t.endLease(c.Key)
 	return t.done()
 }
 
 // extendLease makes a lease expire after its time to live, counted from now.
-func (t *transition) extendLease(id string, ttl time.Duration) Result {
-	b := binary.BigEndian.AppendUint64(nil, t.next.clock+uint64(ttl+ttlGrace))
-	t.keepRecord(leaseRecord, id, string(binary.AppendUvarint(b, uint64(ttl))))
-	return Result{Applied: true, Cluster: t.next.Revision, TTL: ttl}
+func (t *transition) extendLease(id string, l Lease) Result {
+	b := binary.BigEndian.AppendUint64(nil, t.next.clock+uint64(l.Ttl+ttlGrace))
+	t.keepRecord(leaseRecord, id, string(binary.AppendUvarint(b, uint64(l.Ttl)))+l.owner)
+	return Result{Applied: true, Cluster: t.next.Revision, TTL: l.Ttl}
 }
 
 // endLease removes a lease with the keys that are bound to it, all at one revision.
@@ -135,6 +135,9 @@ func noLease(id string) *kv.Error {
 
 // Anyone who may read a key learns the ID of its lease, so the ID alone grants nothing. To revoke a
 // lease, renew it or attach a key to it, a user must be allowed to write all of its keys.
+//
+// That proves nothing if the lease has no keys yet, or in a group of shards, which cannot see the
+// keys in other groups. There the user must also own the lease, or have access to every key.
 
 // permitLeases returns a refusal unless a user may use the leases that a command names.
 func (s *State) permitLeases(who *auth.Claims, c *command.Command) *auth.Refusal {
@@ -162,10 +165,17 @@ func (s *State) permitLease(who *auth.Claims, id uint64) *auth.Refusal {
 	if id == 0 || s.Auth.Allow(who, auth.Write, "", "") == nil {
 		return nil
 	}
-	allowed := true
-	eachBound(s.bound, id, func(key string) { allowed = allowed && s.Auth.AllowKey(who, auth.Write, key) == nil })
+	allowed, empty := true, true
+	eachBound(s.bound, id, func(key string) {
+		allowed, empty = allowed && s.Auth.AllowKey(who, auth.Write, key) == nil, false
+	})
 	if !allowed { // the key is not named, since the user may not read it either
 		return &auth.Refusal{Reason: auth.PermissionDenied, Message: "the lease has keys that this user may not write"}
+	}
+	if kept, ok := s.record(leaseRecord, command.FormatID(id)); ok && (empty || s.Shards != nil) {
+		if owner := readLease(kept).owner; owner != "" && (who == nil || who.User != owner) {
+			return &auth.Refusal{Reason: auth.PermissionDenied, Message: "the lease belongs to another user"}
+		}
 	}
 	return nil
 }
@@ -184,7 +194,7 @@ func (s *State) VisibleLease(ctx context.Context, id uint64) (LeaseStatus, error
 }
 
 // LeaseIDs returns the IDs of all leases in order. The caller needs the root role, since anyone who
-// knows the ID of an empty lease may revoke it.
+// knows the ID of a lease without keys and without an owner may revoke it.
 func (s *State) LeaseIDs(ctx context.Context) (ids []uint64, err error) {
 	if err := s.Allowed(ctx, (*auth.Policy).AllowAdmin); err != nil {
 		return nil, err

@@ -14,12 +14,18 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/hashicorp/raft"
 
+	"rift/node/internal/command"
 	"rift/node/internal/kv"
 	"rift/node/values"
 )
 
-// snapshotMagic opens every snapshot; its last character is the version of the format.
-const snapshotMagic = "riftsnap4"
+// One of these strings opens every snapshot; its last character is the version of the format.
+const (
+	snapshotMagic = "riftsnap4"
+	// ownersMagic is for a state whose leases may have owners. The layout is the same, but older
+	// programs must refuse it: they would ignore the owners, and apply later entries differently.
+	ownersMagic = "riftsnap5"
+)
 
 // maxField bounds a length read from a snapshot, so that damage cannot exhaust the memory. Keys and
 // values are far smaller.
@@ -70,7 +76,11 @@ func (s *State) WriteSnapshot(w io.Writer) error {
 
 func (s *State) writeContent(to *bufio.Writer) error {
 	w := snapshotWriter{Writer: to, origins: s.Shards != nil}
-	w.WriteString(snapshotMagic)
+	if s.Format() >= command.Format4 {
+		w.WriteString(ownersMagic)
+	} else {
+		w.WriteString(snapshotMagic)
+	}
 	w.numbers(s.Index, s.Revision, s.clock, s.log.compacted, s.log.forgotten)
 	w.text(s.Cluster)
 	w.numbers(uint64(len(s.Members)))
@@ -197,7 +207,7 @@ func newSnapshotReader(source io.Reader) *snapshotReader {
 
 // header reads what precedes the records into s. It fails only if this is no snapshot at all.
 func (r *snapshotReader) header(s *State) error {
-	if magic := r.bytes(uint64(len(snapshotMagic))); string(magic) != snapshotMagic {
+	if magic := string(r.bytes(uint64(len(snapshotMagic)))); magic != snapshotMagic && magic != ownersMagic {
 		return fmt.Errorf("not a snapshot that this version can read: it begins with %q", magic)
 	}
 	s.Index, s.Revision, s.clock = r.number(), r.number(), r.number()

@@ -88,7 +88,7 @@ func grows(c *command.Command) bool {
 	case command.OpTxn:
 		return some(c.Txn.Then) || some(c.Txn.Otherwise)
 	case command.OpLease:
-		return c.Value[0] == command.LeaseGrant || c.Value[0] == command.LeaseCreate
+		return c.GrantsLease()
 	case command.OpSession:
 		return c.Value != ""
 	}
