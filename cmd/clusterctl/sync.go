@@ -161,7 +161,8 @@ func (a *app) syncRecordCommand(o *syncOptions) *cobra.Command {
 		Use:   "record OWNER...",
 		Short: "Commit the changes in the store to Git",
 		Long: `Record watches the areas of the given owners, and pushes their changes within the interval. It also applies changes
-from Git to these areas. It runs until it is interrupted. Several recorders may run at once, even for the same owner.`,
+from Git to these areas. It runs until it is interrupted. Several recorders may run at once, even for the same owner.
+Keys that look secret, such as .env or db.token, stay in the store, and are listed as withheld.`,
 		Example: "  clusterctl sync record core1\n  clusterctl sync record core1 --once",
 		Args: func(c *cobra.Command, args []string) error {
 			return exactly("OWNER")(c, args[:min(1, len(args))])
@@ -183,6 +184,7 @@ from Git to these areas. It runs until it is interrupted. Several recorders may 
 			if len(r.Applied) > 0 {
 				a.printChanges("applied", r.Applied, r.Commit)
 			}
+			a.printWithheld(r.Withheld)
 			if len(r.Recorded) > 0 || err == nil {
 				a.printChanges("recorded", r.Recorded, r.Commit)
 			}

@@ -30,6 +30,13 @@ func (a *app) printChanges(verb string, changes []*gitsync.Change, commit string
 	fmt.Fprintf(a.out, "%s %s at commit %.10s\n", verb, plural.Count(len(changes), "change"), commit)
 }
 
+// printWithheld prints the keys that stay out of Git.
+func (a *app) printWithheld(keys []string) {
+	for _, key := range keys {
+		fmt.Fprintf(a.out, "withheld %s  (secret: it stays in the store only)\n", escapeKey(key))
+	}
+}
+
 // escapeKey makes the control characters in a key visible.
 func escapeKey(key string) string {
 	quoted := strconv.Quote(key)
@@ -62,7 +69,11 @@ func (a *app) printSyncStatus(s gitsync.Status) error {
 			fmt.Fprintf(table, "%s: the last round failed: %s\n", area.Folder, area.Error)
 		}
 	}
-	return table.Flush()
+	err := table.Flush()
+	for _, area := range s.Areas {
+		a.printWithheld(area.Withheld)
+	}
+	return err
 }
 
 func (a *app) printConflicts(log []gitsync.Conflict) error {

@@ -15,6 +15,7 @@ type Result struct {
 	Commit   string    `json:"commit"`
 	Applied  []*Change `json:"changes"` // to the store
 	Recorded []*Change `json:"-"`       // in Git
+	Withheld []string  `json:"-"`       // the secret keys that were not recorded
 	Unsure   bool      `json:"-"`       // one more transaction may have been committed
 }
 

@@ -10,6 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"rift/internal/base/secret"
 	"rift/internal/base/yamlconf"
 	"rift/internal/gitsync/gitrepo"
 )
@@ -35,7 +36,7 @@ type Area struct {
 	Prefix  string
 	Owner   string   // Git, or the name of a recorder
 	Winner  string   // of conflicts: Git or Store
-	Secrets []string // patterns of names that stay in the store
+	Secrets []string // patterns of names that stay in the store, besides those that look secret
 }
 
 func (a Area) path(name string) string { return a.Folder + "/" + name }
@@ -56,6 +57,15 @@ func (a Area) secret(name string) bool {
 		}
 		return false
 	})
+}
+
+// looksSecret reports whether a key seems to hold a secret, by its name, the name of a directory
+// above it, or its value.
+func looksSecret(key, value string) bool {
+	if secret.IsPublic(key) {
+		return false
+	}
+	return slices.ContainsFunc(strings.Split(path.Dir(key), "/"), secret.IsFile) || secret.Set{}.InFile(key, value)
 }
 
 // checkPath returns an error unless git can check a path out.

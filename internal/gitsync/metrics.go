@@ -35,6 +35,7 @@ func (s Status) registry() *prometheus.Registry {
 	}
 	compared := gauge("compared", "Whether both sides could be compared.", "reason")(s.Reason)
 	differing := gauge("differing_keys", "Keys waiting to be copied to a side.", "area", "to")
+	withheld := gauge("withheld_keys", "Secret keys that stay out of Git.", "area")
 	lag := gauge("lag_seconds", "How long the sides may have differed.", "area")
 	conflicts := gauge("conflicts", "Entries in the conflict log.", "area")
 	success := gauge("last_success_timestamp_seconds", "When the owner last succeeded, or 0.", "area", "owner")
@@ -49,6 +50,7 @@ func (s Status) registry() *prometheus.Registry {
 			compared.Set(1)
 			differing(a.Folder, Store).Set(float64(len(a.ToStore)))
 			differing(a.Folder, Git).Set(float64(len(a.ToGit)))
+			withheld(a.Folder).Set(float64(len(a.Withheld)))
 			lag(a.Folder).Set(a.LagSeconds)
 		}
 	}

@@ -49,6 +49,7 @@ type areaPlan struct {
 	files          map[string]string // IDs by name
 	atomic         map[string]bool   // names in atomic commits
 	toStore, toGit []*Change         // sorted by name
+	withheld       []string          // the keys that stay out of Git because they are secret, sorted
 }
 
 // begin fetches the branch and then reads the cursors, which therefore know every recorded commit.
@@ -107,7 +108,14 @@ func (s *Syncer) compare(ctx context.Context, p *plan) error {
 			if s.has(BugUndelete) && c.stored.id == "" {
 				base = ""
 			}
-			a.merge(c, base)
+			switch {
+			case a.secret(c.name):
+				a.withheld = append(a.withheld, c.Key)
+			case a.Owner != Git && c.stored.id != "" && looksSecret(c.Key, c.stored.value) && !s.has(BugLeakSecrets):
+				a.mergeSecret(c, base)
+			default:
+				a.merge(c, base)
+			}
 		}
 	}
 	return s.readFiles(ctx, append(p.toStore(), equal...))
@@ -131,7 +139,7 @@ func (a *areaPlan) alreadyStored(changed map[string]string, entries map[string]e
 // differences returns the names whose file and key differ, in order.
 func (a *areaPlan) differences(entries map[string]entry) (changes []Change) {
 	add := func(name string) {
-		if !a.secret(name) && !a.cursor.done(name) {
+		if !a.cursor.done(name) {
 			changes = append(changes, Change{Key: a.Prefix + name, area: a, name: name, id: a.files[name], stored: entries[name]})
 		}
 	}
@@ -164,6 +172,19 @@ func (a *areaPlan) merge(c Change, base string) {
 	default:
 		c.Loser = Store
 		a.toStore = append(a.toStore, &c)
+	}
+}
+
+// mergeSecret is like merge, for a key whose value looks secret. That value never goes to Git. Nor
+// does the key follow a deletion in Git, which is how a user removes a secret that has leaked. Only
+// a new value in Git can replace it.
+func (a *areaPlan) mergeSecret(c Change, base string) {
+	recorded := len(a.toGit)
+	if c.id != "" {
+		a.merge(c, base)
+	}
+	if c.id == "" || len(a.toGit) > recorded {
+		a.toGit, a.withheld = a.toGit[:recorded], append(a.withheld, c.Key)
 	}
 }
 

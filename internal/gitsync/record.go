@@ -20,7 +20,7 @@ import (
 
 // Run records until ctx is done, and logs what happens.
 func (s *Syncer) Run(ctx context.Context, log *slog.Logger) {
-	failure := ""
+	failure, withheld := "", map[string]bool{}
 	for {
 		// A round starts early enough to end within the interval, and out of step with others.
 		next := time.Now().Add(s.config.Interval/2 + rand.N(s.config.Interval/4))
@@ -29,6 +29,17 @@ func (s *Syncer) Run(ctx context.Context, log *slog.Logger) {
 			if c.Loser != "" {
 				log.Warn("conflict", "key", c.Key, "loser", c.Loser)
 			}
+		}
+		for _, key := range r.Withheld {
+			if !withheld[key] {
+				log.Warn("withheld a secret from Git", "key", key)
+			}
+		}
+		if err == nil {
+			clear(withheld)
+		}
+		for _, key := range r.Withheld {
+			withheld[key] = true
 		}
 		if len(r.Applied)+len(r.Recorded) > 0 || err == nil && failure != "" {
 			log.Info("synced", "commit", r.Commit, "applied", len(r.Applied), "recorded", len(r.Recorded))
@@ -55,8 +66,9 @@ func (s *Syncer) Record(ctx context.Context) (r Result, err error) {
 		if err != nil {
 			return err
 		}
-		skipped = nil
+		skipped, r.Withheld = nil, nil
 		for _, a := range p.areas {
+			r.Withheld = append(r.Withheld, a.withheld...)
 			skipped = cmp.Or(skipped, a.dropUnrecordable())
 		}
 		if err := s.push(ctx, p, &r); err != nil {

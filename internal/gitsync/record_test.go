@@ -7,11 +7,14 @@ import (
 	"net/http/httptest"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
+
+	"rift/internal/base/secret"
 )
 
 func TestRecordAndRecover(t *testing.T) {
@@ -119,14 +122,14 @@ func TestMetrics(t *testing.T) {
 		handler.ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 		return w.Body.String()
 	}
-	f.write("r/a=1 r/b=1 r/c=1")
+	f.write("r/a=1 r/b=1 r/c=1 r/.env=1")
 	f.commit("g/a=1 r/a=2")
 	f.hook("pre-receive", "exit 1")
 	f.fails(f.open("r"), "declined")
 	metrics := scrape()
 	for _, want := range []string{
 		`compared{reason=""} 1`, `differing_keys{area="g",to="store"} 1`, `differing_keys{area="r",to="git"} 2`,
-		`conflicts{area="r"} 1`, `failing{area="r",reason="repository"} 1`, `lag_seconds{area="s"} 0`,
+		`conflicts{area="r"} 1`, `failing{area="r",reason="repository"} 1`, `lag_seconds{area="s"} 0`, `withheld_keys{area="r"} 1`,
 	} {
 		contains(t, metrics, "rift_sync_"+want+"\n")
 	}
@@ -159,6 +162,42 @@ func TestComparisonOutlastsScrape(t *testing.T) {
 func TestSecretsMatchPrefix(t *testing.T) {
 	if a := (Area{Prefix: "app/tokens/", Secrets: []string{"tokens"}}); !a.secret("ann") {
 		t.Error("app/tokens/ann does not match tokens")
+	}
+}
+
+func TestSecretsAreWithheld(t *testing.T) {
+	f := newFixture(t)
+	r := f.open("r", "s")
+	const secrets = `r/.env=A=1 r/db.json={"password":"hunter2x"} r/db.token=1 r/passwords/ann=1 r/x.key=1`
+	f.write("r/a=1 " + secrets)
+	const withheld = "r/.env r/db.json r/db.token r/passwords/ann r/x.key"
+	f.equal("withheld", strings.Join(must(r.Record(t.Context())).Withheld, " "), withheld)
+	f.commit("r/a=2")
+	f.sync(f.open(), r)
+	f.equal("files", f.files(), "r/a=2")
+	f.equal("keys", f.keys(), strings.Replace(secrets, " ", " r/a=2 ", 1))
+	status := f.open().Status(t.Context())
+	f.equal("same", status.Same(), true)
+	f.equal("withheld in the status", strings.Join(status.Areas[1].Withheld, " "), withheld)
+}
+
+// Git has secrets that a user has committed, or that an older version has recorded.
+func TestSecretsThatGitHas(t *testing.T) {
+	f := newFixture(t)
+	r := f.open("r", "s")
+	f.commit("g/a.token=0 r/a.token=0 r/b.token=0 r/c.token=0 r/d.token=0 r/e.token=0 s/a.token=0")
+	f.sync(f.open())
+	f.commit("g/a.token r/a.token r/b.token r/c.token=git s/a.token=git")
+	f.write("r/b.token=new r/d.token=new r/e.token s/a.token=new")
+	f.sync(f.open(), r, r)
+	f.equal("files", f.files(), "r/c.token=git r/d.token=0 s/a.token=git")
+	f.equal("keys", f.keys(), "r/a.token=0 r/b.token=new r/c.token=git r/d.token=new s/a.token=new")
+}
+
+func TestKeyThatIsDeclaredPublic(t *testing.T) {
+	t.Setenv(secret.PublicVariable, "tokens/*.json")
+	if looksSecret("ui/tokens/colors.json", "{}") || !looksSecret("ui/tokens/ann", "1") {
+		t.Errorf("%s must exempt exactly the keys that it matches", secret.PublicVariable)
 	}
 }
 

@@ -22,12 +22,13 @@ type AreaStatus struct {
 	Owner      string    `json:"owner"`
 	ToStore    []*Change `json:"to_store,omitempty"`
 	ToGit      []*Change `json:"to_git,omitempty"`
-	LagSeconds float64   `json:"lag_seconds"` // how long the sides may have differed
-	Conflicts  int64     `json:"conflicts"`   // entries in the log
+	Withheld   []string  `json:"withheld,omitempty"` // the secret keys that stay out of Git
+	LagSeconds float64   `json:"lag_seconds"`        // how long the sides may have differed
+	Conflicts  int64     `json:"conflicts"`          // entries in the log
 	Report
 }
 
-// Same reports whether both sides are known to be the same.
+// Same reports whether both sides are known to be the same, apart from withheld keys.
 func (s Status) Same() bool {
 	return s.Error == "" && !slices.ContainsFunc(s.Areas, func(a AreaStatus) bool { return len(a.ToStore)+len(a.ToGit) > 0 })
 }
@@ -68,7 +69,7 @@ func (s *Syncer) fillStatus(ctx context.Context, status *Status) error {
 			return err
 		}
 		out := &status.Areas[i]
-		out.ToStore, out.ToGit, out.LagSeconds = a.toStore, a.toGit, lag.Seconds()
+		out.ToStore, out.ToGit, out.Withheld, out.LagSeconds = a.toStore, a.toGit, a.withheld, lag.Seconds()
 	}
 	return nil
 }
