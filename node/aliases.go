@@ -161,6 +161,10 @@ type (
 // and the offset.
 func VerifyBackup(path string) (BackupInfo, error) { return backup.Verify(path) }
 
+// VerifyBackups is like [VerifyBackup], for the backups of all groups of a sharded deployment. It
+// also returns an error if a group is missing, or if a shard has moved between the backups.
+func VerifyBackups(paths []string) ([]BackupInfo, error) { return backup.VerifySet(paths) }
+
 // Verify checks the data directory of a stopped node, without changing it. If the directory is
 // encrypted, keyFile has the keys. Damage is reported in the result; an error means that the
 // directory could not be checked.

@@ -24,7 +24,8 @@ func (a *app) backupCommand() *cobra.Command {
 		Short: "Back up the cluster's data to a file",
 		Long: `Backup writes all replicated data at one revision to a file. The file appears only after it has been verified.
 "clusterctl restore" creates a new cluster from it. With --stale, the backup has the local data of the node that
-responds, and needs no leader.
+responds, and needs no leader. With shards, back up each group with --cluster, and pass all files to "node verify",
+which fails if a shard has moved between them.
 
 The file is readable only by you, since it contains all password hashes. With authentication on, this requires the
 root role.`,

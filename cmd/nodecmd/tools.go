@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 
 	"rift/node"
@@ -111,14 +112,16 @@ func restore(host node.Host, f *flag.FlagSet, args []string, stdout io.Writer) (
 const verifyUsage = `node verify checks the data directory of a stopped node, or a backup, and summarizes it.
 
 Usage:
-  node verify [flags] DATA_DIR|BACKUP
+  node verify [flags] DATA_DIR|BACKUP...
 
-It reports damage by file and offset, and changes nothing. The exit code is 0 if everything is
-intact, and 1 otherwise.
+It reports damage by file and offset, and changes nothing. Several backups must be those of all
+groups of a sharded deployment, between which no shard has moved. The exit code is 0 if everything
+is intact, and 1 otherwise.
 %s
 Examples:
   node verify data/n1
   node verify kv.backup
+  node verify meta.backup g1.backup g2.backup
 `
 
 func verifyTool() tool {
@@ -137,6 +140,9 @@ func verify(host node.Host, f *flag.FlagSet, args []string, stdout io.Writer) er
 	if err := verifyFlags(asJSON, keyFile).parse(f, args); err != nil {
 		return err
 	}
+	if f.NArg() > 1 && !slices.ContainsFunc(f.Args(), func(arg string) bool { return strings.HasPrefix(arg, "-") }) {
+		return verifySet(stdout, *asJSON, f.Args())
+	}
 	path, err := onlyArgument(f, "data directory or backup")
 	if err != nil {
 		return err
@@ -150,10 +156,7 @@ func verify(host node.Host, f *flag.FlagSet, args []string, stdout io.Writer) er
 		if err != nil {
 			return err
 		}
-		return report(stdout, *asJSON, about, func() {
-			fmt.Fprintf(stdout, "an intact backup of cluster %s: %d keys at revision %d, readable from revision %d\n",
-				about.Cluster, about.Keys, about.Revision, about.Compacted)
-		})
+		return report(stdout, *asJSON, about, func() { describeBackup(stdout, about) })
 	}
 	v, err := node.Verify(path, *keyFile, host)
 	if err != nil {
@@ -167,6 +170,26 @@ func verify(host node.Host, f *flag.FlagSet, args []string, stdout io.Writer) er
 		outlook = "a node can start from the intact data"
 	}
 	return fmt.Errorf("%s\n%s", strings.Join(v.Damage, "\n"), outlook)
+}
+
+// verifySet verifies the backups of a sharded deployment.
+func verifySet(stdout io.Writer, asJSON bool, paths []string) error {
+	all, err := node.VerifyBackups(paths)
+	if err != nil {
+		return err
+	}
+	return report(stdout, asJSON, all, func() {
+		for i, about := range all {
+			fmt.Fprintf(stdout, "%s: ", paths[i])
+			describeBackup(stdout, about)
+		}
+		fmt.Fprintln(stdout, "the backups match, and have all shards")
+	})
+}
+
+func describeBackup(to io.Writer, about node.BackupInfo) {
+	fmt.Fprintf(to, "an intact backup of cluster %s: %d keys at revision %d, readable from revision %d\n",
+		about.Cluster, about.Keys, about.Revision, about.Compacted)
 }
 
 func report(stdout io.Writer, asJSON bool, found any, text func()) error {

@@ -98,8 +98,15 @@ func read(path string, consume func(snapshot io.Reader) error) (about Info, err 
 // Verify reads a whole backup and describes it. If it is damaged, the error names the file and the
 // offset.
 func Verify(path string) (Info, error) {
-	return read(path, func(snapshot io.Reader) error {
-		_, _, err := state.CheckSnapshot(snapshot)
+	about, _, err := verify(path)
+	return about, err
+}
+
+// verify is like Verify, and also describes the backup's snapshot.
+func verify(path string) (about Info, content state.Summary, err error) {
+	about, err = read(path, func(snapshot io.Reader) (err error) {
+		content, err = state.CheckSnapshot(snapshot)
 		return err
 	})
+	return about, content, err
 }

@@ -168,11 +168,11 @@ func readSnapshotInfo(store raft.SnapshotStore, name string) (SnapshotInfo, erro
 		return info, err
 	}
 	defer content.Close()
-	revision, keys, err := state.CheckSnapshot(content)
+	summary, err := state.CheckSnapshot(content)
 	if err != nil {
 		return info, err
 	}
-	info.Whole, info.Index, info.Term, info.Bytes, info.Revision, info.Keys = true, meta.Index, meta.Term, meta.Size, revision, keys
+	info.Whole, info.Index, info.Term, info.Bytes, info.Revision, info.Keys = true, meta.Index, meta.Term, meta.Size, summary.Revision, summary.Keys
 	for _, server := range meta.Configuration.Servers {
 		info.Members = append(info.Members, string(server.ID))
 	}
@@ -200,7 +200,7 @@ func damageOf(o storage.Options, name string, why error) error {
 	// which the reader of snapshots takes as it is
 	in := bufio.NewReaderSize(plain, 64<<10)
 	// it fails, or it is the checksum that does not fit
-	_, _, _ = state.CheckSnapshot(in)
+	_, _ = state.CheckSnapshot(in)
 	return &wal.DamageError{File: path, Offset: seen.count - int64(in.Buffered()), What: fmt.Sprintf("%v (the damage is at or before this offset)", why)}
 }
 

@@ -40,6 +40,9 @@ import (
 // drainTimeout is how long Shutdown waits for requests in flight.
 const drainTimeout = 5 * time.Second
 
+// checkWait is how long a starting gateway waits for the check of the groups.
+const checkWait = time.Second
+
 // A Gateway is a running gateway.
 type Gateway struct {
 	config Config
@@ -113,7 +116,11 @@ func (g *Gateway) connect() {
 
 // control waits for the map of shards, and then runs the controller.
 func (g *Gateway) control() {
-	if err := g.controller.Bootstrap(g.ctx); err != nil {
+	err := g.controller.Bootstrap(g.ctx)
+	if err == nil {
+		err = g.checkGroups()
+	}
+	if err != nil {
 		g.fail(err)
 		return
 	}
@@ -126,6 +133,25 @@ func (g *Gateway) control() {
 	}
 	g.ready.Store(true)
 	g.controller.Run(g.ctx)
+}
+
+// checkGroups returns an error if the groups do not match the map. A group that is down must not
+// keep the gateway from serving the others, so after checkWait the check continues in the
+// background.
+func (g *Gateway) checkGroups() error {
+	checked := make(chan error, 1)
+	g.running.Go(func() {
+		err := g.controller.CheckGroups(g.ctx)
+		if checked <- err; err != nil {
+			g.fail(err)
+		}
+	})
+	select {
+	case err := <-checked:
+		return err
+	case <-time.After(checkWait):
+		return nil
+	}
 }
 
 // follow returns a group whose leader is tracked in the background.

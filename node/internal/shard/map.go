@@ -13,6 +13,9 @@ import (
 	"rift/node/internal/kv"
 )
 
+// MapKey is the key of the map in the metadata group.
+const MapKey = "_rift/shards"
+
 // A Map is one version of the assignment of shards to groups. It never changes: methods return the
 // next version.
 type Map struct {

@@ -61,6 +61,11 @@ func (o *Ownership) Positions(from, to string) Span { return positions(from, to,
 // Owner returns the current tenure of a key, or nil if the group does not own it.
 func (o *Ownership) Owner(key string) *Tenure { return Search(o.Owned, o.Position(key)) }
 
+// Overlaps reports whether the group owns any position of a span.
+func (o *Ownership) Overlaps(s Span) bool {
+	return slices.ContainsFunc(o.Owned, func(t Tenure) bool { return t.Overlaps(s) })
+}
+
 // Search returns the tenure that has a position, or nil. The tenures must be in order.
 func Search(tenures []Tenure, position string) *Tenure {
 	i := sort.Search(len(tenures), func(i int) bool { return tenures[i].endsAfter(position) })

@@ -139,8 +139,8 @@ func TestLSMAgreesWithMemory(t *testing.T) {
 						t.Errorf("entry %d: the snapshots differ", s.Index)
 					}
 				})
-				if revision, keys, err := CheckSnapshot(bytes.NewReader(want)); revision != s.Revision || keys != s.Len() || keys == 0 {
-					t.Errorf("CheckSnapshot = %d, %d, %v; want %d, %d", revision, keys, err, s.Revision, s.Len())
+				if got, err := CheckSnapshot(bytes.NewReader(want)); got.Revision != s.Revision || got.Keys != s.Len() || got.Keys == 0 {
+					t.Errorf("CheckSnapshot = %d, %d, %v; want %d, %d", got.Revision, got.Keys, err, s.Revision, s.Len())
 				}
 				restoreFrom(t, []*Machine{memory, disk}[round%2], want)
 			}

@@ -2,7 +2,6 @@ package state
 
 import (
 	"math"
-	"slices"
 	"time"
 
 	"rift/node/internal/command"
@@ -45,10 +44,9 @@ func (t *transition) stepMove(step *shard.Step) error {
 func (t *transition) beginTransfer(o *shard.Ownership, step *shard.Step) error {
 	v := step.Move
 	_, foreign := o.At(v.Span, shard.Now)
-	ownsSome := slices.ContainsFunc(o.Owned, func(own shard.Tenure) bool { return own.Overlaps(v.Span) })
 	o.Transfer = shard.Transfer{Move: v}
 	switch {
-	case step.Action == shard.Receive && !ownsSome:
+	case step.Action == shard.Receive && !o.Overlaps(v.Span):
 		o.Transfer.Phase = shard.Receiving
 	case step.Action == shard.Cancel:
 		o.Transfer.Phase = shard.Cancelled

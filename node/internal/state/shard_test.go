@@ -403,6 +403,20 @@ func TestOlderUsersAreAdoptedOnlyAfterARestore(t *testing.T) {
 	}
 }
 
+// The source is restored from a backup that is older than what the target has copied.
+func TestCopyOfLostChangesIsNotContinued(t *testing.T) {
+	a, b := newGroups(t, false)
+	a.put("x", "kept")
+	backup := a.state()
+	a.put("x", "lost")
+	v := newMove(2, shard.Span{}, a, b)
+	v.runUntil(t, shard.Freeze)
+	restored, _ := backup.Transplanted("restored", 1000)
+	if _, err := restored.Export(b.transfer().Move, b.transfer().Cursor); !kv.HasCode(err, kv.CodeCompacted) {
+		t.Errorf("the copy continues: %v", err)
+	}
+}
+
 func TestSkippedRevisionsAreNoHistory(t *testing.T) {
 	a, _ := newGroups(t, false)
 	for range 3 {

@@ -16,6 +16,7 @@ import (
 
 	"rift/node/internal/command"
 	"rift/node/internal/kv"
+	"rift/node/internal/shard"
 	"rift/node/values"
 )
 
@@ -303,12 +304,20 @@ func (r *snapshotReader) checksum() {
 	}
 }
 
-// CheckSnapshot reads a whole snapshot without building its state, and returns its revision and the
-// number of its keys. It takes about ten bytes of memory for each version of a key.
-func CheckSnapshot(source io.Reader) (revision uint64, keys int, err error) {
+// A Summary describes the content of a snapshot.
+type Summary struct {
+	Revision uint64
+	Keys     int
+	Shards   *shard.Ownership // nil unless the snapshot is of a group of shards
+	Map      string           // the value of shard.MapKey, which a metadata group has
+}
+
+// CheckSnapshot reads a whole snapshot without building its state, and describes it. It takes about
+// ten bytes of memory for each version of a key.
+func CheckSnapshot(source io.Reader) (Summary, error) {
 	r, s := newSnapshotReader(source), newState()
 	if err := r.header(s); err != nil {
-		return 0, 0, err
+		return Summary{}, err
 	}
 	t := s.transition()
 	r.records(t, func(key, v string) {
@@ -317,14 +326,21 @@ func CheckSnapshot(source io.Reader) (revision uint64, keys int, err error) {
 		}
 	})
 	counter := keyCounter{seed: maphash.MakeSeed()}
-	r.items(counter.add, counter.add)
+	summary := Summary{Revision: s.Revision, Shards: t.next.Shards}
+	add := func(key string, it item) {
+		if counter.add(key, it); key == shard.MapKey {
+			summary.Map = it.value.String()
+		}
+	}
+	r.items(add, add)
 	if r.checksum(); r.err == nil {
 		r.err = t.commit().decodeRecords()
 	}
 	if r.err != nil {
-		return 0, 0, fmt.Errorf("read snapshot: %w", r.err)
+		return Summary{}, fmt.Errorf("read snapshot: %w", r.err)
 	}
-	return s.Revision, counter.count(), nil
+	summary.Keys = counter.count()
+	return summary, nil
 }
 
 // A keyCounter counts the keys that exist after a series of writes and removals. It tells keys

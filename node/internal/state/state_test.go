@@ -283,7 +283,7 @@ func TestSnapshotsKeepEverything(t *testing.T) {
 		if _, err := ReadSnapshot(bytes.NewReader(flipped), nil); err == nil {
 			t.Errorf("a flipped bit in byte %d of %d was accepted", n, len(b))
 		}
-		if _, _, err := CheckSnapshot(bytes.NewReader(flipped)); err == nil {
+		if _, err := CheckSnapshot(bytes.NewReader(flipped)); err == nil {
 			t.Errorf("a flipped bit in byte %d of %d passed the check", n, len(b))
 		}
 	}

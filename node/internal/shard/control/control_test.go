@@ -30,6 +30,9 @@ func TestOthersFinishTheMoveOfACrashedController(t *testing.T) {
 		written := d.route("PUT /v1/kv/k", last)
 		d.change(c.Move, control.Request{Key: "k", To: target})
 		<-ctx.Done()
+		if err := c.CheckGroups(t.Context()); err != nil {
+			t.Errorf("after a crash at %s: %v", last, err)
+		}
 
 		ctx, stop := context.WithCancel(t.Context())
 		d.run(ctx, nil)

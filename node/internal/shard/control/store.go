@@ -14,9 +14,6 @@ import (
 	"rift/node/internal/shard"
 )
 
-// mapKey is the key of the map in the metadata group.
-const mapKey = "_rift/shards"
-
 // watchTimeout bounds how long a node that is cut off can hide a new map.
 const watchTimeout = 2 * time.Second
 
@@ -40,7 +37,7 @@ func (c *Controller) Refresh(ctx context.Context) (*shard.Map, error) {
 	return m, err
 }
 
-// A storedMap is the metadata group's answer to a read of mapKey.
+// A storedMap is the metadata group's answer to a read of shard.MapKey.
 type storedMap struct {
 	Value           string `json:"value"`
 	Revision        uint64 `json:"revision"`
@@ -48,12 +45,12 @@ type storedMap struct {
 }
 
 func (c *Controller) load(ctx context.Context) (m *shard.Map, stored storedMap, err error) {
-	if err := c.callMeta(ctx, call{method: http.MethodGet, target: "/v1/kv/" + mapKey, out: &stored}); err != nil {
+	if err := c.callMeta(ctx, call{method: http.MethodGet, target: "/v1/kv/" + shard.MapKey, out: &stored}); err != nil {
 		return nil, stored, err
 	}
 	m = new(shard.Map)
 	if err := json.Unmarshal([]byte(stored.Value), m); err != nil || len(m.Shards) == 0 {
-		return nil, stored, kv.Definite(kv.CodeClusterMismatch, "the key %s of the metadata group does not hold a shard map", mapKey)
+		return nil, stored, kv.Definite(kv.CodeClusterMismatch, "the key %s of the metadata group does not hold a shard map", shard.MapKey)
 	}
 	c.publish(m)
 	return m, stored, nil
@@ -62,7 +59,7 @@ func (c *Controller) load(ctx context.Context) (m *shard.Map, stored storedMap, 
 // store replaces the map, if its key is still at the given revision.
 func (c *Controller) store(ctx context.Context, m *shard.Map, revision uint64) error {
 	c.proposed.Store(m.Version)
-	target := fmt.Sprintf("/v1/kv/%s?prev-revision=%d", mapKey, revision)
+	target := fmt.Sprintf("/v1/kv/%s?prev-revision=%d", shard.MapKey, revision)
 	err := c.callMeta(ctx, call{method: http.MethodPut, target: target, in: m})
 	if hasCode(err, kv.CodeCompareFailed) && !kv.ErrorOf(err).Definite {
 		if now, _ := c.Refresh(ctx); reflect.DeepEqual(now, m) {
@@ -127,7 +124,7 @@ func (c *Controller) follow(ctx context.Context) {
 	for ctx.Err() == nil {
 		_, stored, err := c.load(ctx)
 		if err == nil {
-			target := fmt.Sprintf("/v1/watch?key=%s&revision=%d&timeout=%s", mapKey, stored.ClusterRevision+1, watchTimeout)
+			target := fmt.Sprintf("/v1/watch?key=%s&revision=%d&timeout=%s", shard.MapKey, stored.ClusterRevision+1, watchTimeout)
 			err = c.callMeta(ctx, call{method: http.MethodGet, target: target, slow: watchTimeout})
 		}
 		if err != nil {
