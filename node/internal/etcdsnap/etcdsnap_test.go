@@ -157,6 +157,14 @@ func TestRevisionNeverGoesBack(t *testing.T) {
 	}
 }
 
+func TestSkippedRevisionsKeepTheHistory(t *testing.T) {
+	full, _ := imported(t, newFile(t, realSnapshot()))
+	path, _ := exported(t, must(full.Transplanted("c", 1000)))
+	if got, _ := imported(t, path); versions(got) != versions(full) {
+		t.Errorf("got %s, want %s", versions(got), versions(full))
+	}
+}
+
 // etcd has begun to compact at revision 5, and has removed the value that revision 5 deletes.
 func TestUnfinishedCompaction(t *testing.T) {
 	s, _ := imported(t, newSnapshot(t, func(w *writer) {

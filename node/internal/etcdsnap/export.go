@@ -55,11 +55,6 @@ type exporter struct {
 func (out *exporter) write(s *state.State) {
 	out.Revision, out.Keys = etcdRevision(s.Revision), s.Len()
 	base, compacted := s.HistoryBase(), s.Compacted()
-	if s.LastChange() < s.Revision {
-		// etcd does not store its revision: it is that of the last change or compaction.
-		base = s.Revision
-		out.warn("left out the history, since it ends in skipped revisions; to keep it, write any key before the backup")
-	}
 	if base > 0 {
 		// etcd lets a watch start at the compacted revision, so all its changes should be known.
 		compacted = min(base+1, s.Revision)
@@ -71,6 +66,11 @@ func (out *exporter) write(s *state.State) {
 	}
 	s.EachLease(func(id uint64, l state.Lease) { out.addLease(int64(id), wholeSeconds(l.Ttl)) })
 	out.addKeys(s, base)
+	if s.LastChange() < s.Revision {
+		// etcd does not store its revision: it is that of the last record or compaction. A record
+		// without a key advances it, as in "etcdutl snapshot restore --bump-revision".
+		out.db.putMessage(keyBucket, position{revision: etcdRevision(s.Revision)}.encode(), &mvccpb.KeyValue{})
+	}
 	if s.Auth != nil {
 		out.addPolicy(s.Auth)
 	}

@@ -117,8 +117,10 @@ func (in *importer) addVersion(key, value []byte) error {
 	if len(stored.Value) > kv.MaxValue {
 		in.longValues++
 	}
-	// A record without a key, which "etcdutl snapshot restore --bump-revision" leaves, has version
-	// 0. As the removal of a key that does not exist, it only advances the revision.
+	if len(stored.Key) == 0 { // from "etcdutl snapshot restore --bump-revision", or from Export
+		in.builder.Skip(nodeRevision(at.revision))
+		return nil
+	}
 	v := state.KeyVersion{Key: string(stored.Key), Revision: nodeRevision(at.revision)}
 	if !at.tombstone {
 		v.Value, v.Created = string(stored.Value), nodeRevision(stored.CreateRevision)

@@ -77,6 +77,9 @@ type Builder struct{ t *transition }
 // NewBuilder returns a Builder with an empty state.
 func NewBuilder() Builder { return Builder{newState().transition()} }
 
+// Skip advances the revision without a change.
+func (b Builder) Skip(revision uint64) { b.t.next.Revision = revision }
+
 // Add adds a version of a key. Versions must come in the order of their revisions.
 func (b Builder) Add(v KeyVersion) error {
 	if size := max(len(v.Key), len(v.Value)); size > maxField {
