@@ -243,14 +243,25 @@ func (c *config) readCertificates() error {
 	return nil
 }
 
+// flag returns the last value that a node gets for the named flag, or "".
+func (c *config) flag(r replica, name string) (value string) {
+	flags := c.flagsOf(r)
+	for i, flag := range flags {
+		switch given, inline, hasValue := strings.Cut(flag, "="); {
+		case given != "-"+name && given != "--"+name:
+		case hasValue:
+			value = inline
+		case i+1 < len(flags):
+			value = flags[i+1]
+		}
+	}
+	return value
+}
+
 // checkClientCertificate returns an error if the nodes will ask for a certificate, and there is
 // none to present.
 func (c *config) checkClientCertificate() error {
-	asks := slices.ContainsFunc(c.flagsOf(c.replicas[0]), func(flag string) bool {
-		name, _, _ := strings.Cut(flag, "=")
-		return name == "-client-ca-file" || name == "--client-ca-file"
-	})
-	if asks && c.clientCertFile == "" {
+	if c.flag(c.replicas[0], "client-ca-file") != "" && c.clientCertFile == "" {
 		return usagef("client_cert_file and client_key_file are required, since the nodes require client certificates")
 	}
 	return nil

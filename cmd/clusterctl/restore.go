@@ -53,6 +53,7 @@ func (a *app) restore(c *config, r node.Restoration) error {
 	}
 	founder, to := c.founder(), node.DefaultConfig()
 	to.ID, to.RaftAddr, to.DataDir = founder.alias, founder.rpc, founder.data()
+	to.KeyFile = c.flag(founder, "encryption-key-file") // or the data would be on disk in plain text
 	about, err := node.Restore(r, to, node.LocalHost(), slog.New(slog.DiscardHandler))
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)

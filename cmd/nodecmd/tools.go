@@ -54,8 +54,8 @@ Usage:
   node restore -from FILE -id ID -raddr IP:PORT [flags] DATA_DIR
 
 The new cluster has all replicated data: keys with their history, leases, sessions, users and roles.
-Its revisions continue from the current time in microseconds, so that none is issued twice, and old
-tokens are invalid. This node is its only member; others join with -join and an empty data directory.
+Its revisions continue from the current time in microseconds, so that none is issued twice. Old
+tokens are invalid. This node is the only member; others join with -join and an empty directory.
 To take a backup, use GET /v1/backup or 'clusterctl backup'.
 %s
 Examples:
