@@ -24,16 +24,17 @@ func (s server) backUpGroups() (paths []string) {
 	return paths
 }
 
+// restoreNode starts a node from a backup.
+func restoreNode(t *testing.T, id, path string) server {
+	c := nodetest.Config(id)
+	c.InMemory, c.DataDir, c.JoinToken = false, t.TempDir(), joinToken
+	must(node.Restore(node.Restoration{From: path}, c, node.LocalHost(), nodetest.Logger(t)))
+	return serve(t, must(node.Start(c, node.LocalHost(), nodetest.Logger(t))))
+}
+
 // restoreGroups starts each group from its backup.
 func restoreGroups(t *testing.T, paths []string) option {
-	var nodes []server
-	for i, name := range groupNames {
-		c := nodetest.Config(name)
-		c.InMemory, c.DataDir, c.JoinToken = false, t.TempDir(), joinToken
-		must(node.Restore(node.Restoration{From: paths[i]}, c, node.LocalHost(), nodetest.Logger(t)))
-		nodes = append(nodes, serve(t, must(node.Start(c, node.LocalHost(), nodetest.Logger(t)))))
-	}
-	return inFrontOfGroups(false, nodes[0], nodes[1], nodes[2])
+	return inFrontOfGroups(false, restoreNode(t, "meta", paths[0]), restoreNode(t, "g1", paths[1]), restoreNode(t, "g2", paths[2]))
 }
 
 func TestBackupsAroundAMove(t *testing.T) {
@@ -91,4 +92,16 @@ func TestBackupsAroundAMove(t *testing.T) {
 		g.expect(fmt.Sprint("GET /v1/watch?revision=", written+1), "zucchini")
 		g.expect("GET /v1/watch?revision=100", "revision_compacted")
 	})
+}
+
+// The second watch begins among the revisions that the gateway has replayed for the first.
+func TestSharedWatchDoesNotHideARestore(t *testing.T) {
+	t.Parallel()
+	old, path := startNode(t, "old"), filepath.Join(t.TempDir(), "kv.backup")
+	old.expect("PUT /v1/kv/a before")
+	must(0, os.WriteFile(path, []byte(strings.TrimPrefix(old.expect("GET /v1/backup"), "200 ")), 0o600))
+	g := startGateway(t, inFrontOf(restoreNode(t, "new", path)))
+	g.expect("PUT /v1/kv/a after")
+	g.expect("GET /v1/watch?revision=2", "after")
+	g.expect("GET /v1/watch?revision=3", "revision_compacted")
 }

@@ -6,6 +6,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -51,6 +52,7 @@ type topic struct {
 // A feed holds all changes of a topic after the revision start and up to end.
 type feed struct {
 	start, end uint64
+	present    uint64 // its end when it first caught up with the cluster; 0 until then
 	parts      []*watch.Events
 	bytes      int
 	replaying  bool          // its last part was full, so it may be far behind
@@ -84,12 +86,13 @@ func (h *Hub) Feeds() (n int) {
 	return n
 }
 
-// find returns the most advanced feed that has, or will soon get, the changes after a revision. It
+// find returns the most advanced feed that has, or will soon get, a watcher's next changes. It
 // starts one if there is none. The caller holds h.mu.
-func (h *Hub) find(ctx context.Context, t topic, after uint64) *feed {
+func (h *Hub) find(ctx context.Context, w *Watcher) *feed {
+	t, after := w.topic, w.heard
 	var best *feed
 	for _, f := range h.feeds[t] {
-		fits := f.start <= after && (after <= f.end || !f.replaying)
+		fits := f.start <= after && (after <= f.end || !f.replaying) && (w.served || !f.replayed(after))
 		if fits && (best == nil || f.end > best.end) {
 			best = f
 		}
@@ -101,6 +104,12 @@ func (h *Hub) find(ctx context.Context, t topic, after uint64) *feed {
 	h.feeds[t] = append(h.feeds[t], f)
 	h.running.Go(func() { h.run(ctx, t, f) })
 	return f
+}
+
+// replayed reports whether the feed has passed a revision while it was catching up. A restore may
+// have skipped such a revision, and only the nodes can tell a new watcher that it has.
+func (f *feed) replayed(revision uint64) bool {
+	return f.start < revision && revision < cmp.Or(f.present, f.end)
 }
 
 // run polls for a feed until it fails or is no longer needed.
@@ -160,6 +169,9 @@ func (f *feed) wake() {
 func (f *feed) add(part *watch.Events) {
 	f.end = max(f.end, part.Revision)
 	f.replaying = len(part.Events) >= fullPart || size(part) >= maxBytes
+	if f.present == 0 && !f.replaying {
+		f.present = f.end
+	}
 	if len(part.Events) == 0 {
 		return
 	}

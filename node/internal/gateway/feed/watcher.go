@@ -12,10 +12,11 @@ import (
 // A Watcher is a position in the changes of a topic. It belongs to one goroutine, and need not be
 // closed.
 type Watcher struct {
-	hub   *Hub
-	topic topic
-	heard uint64
-	last  *feed // the one that it has last waited for
+	hub    *Hub
+	topic  topic
+	heard  uint64
+	served bool  // heard comes from a feed, and not from the client
+	last   *feed // the one that it has last waited for
 }
 
 // Watch begins a watch at w.Revision, which must not be 0. It shares feeds only with watches that
@@ -59,10 +60,10 @@ func (w *Watcher) take(ctx context.Context) (*watch.Events, <-chan struct{}, err
 	if f := w.last; f != nil && f.err != nil && f.end == w.heard {
 		return nil, nil, w.fail(f.err)
 	}
-	f := h.find(ctx, w.topic, w.heard)
+	f := h.find(ctx, w)
 	for w.heard < f.end {
 		part := f.after(w.heard)
-		if w.heard = part.Revision; len(part.Events) > 0 {
+		if w.heard, w.served = part.Revision, true; len(part.Events) > 0 {
 			return part, nil, nil
 		}
 	}
