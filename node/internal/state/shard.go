@@ -98,8 +98,8 @@ func (t *transition) setPolicySource(cluster string) {
 	t.keepShards(&o)
 }
 
-// RevisionsFor returns how many of the latest revisions hold the last n changes. Groups and restores
-// skip revisions, so they may be far more than n.
+// RevisionsFor returns how many of the latest revisions hold the last n changes. Groups and
+// restores skip revisions, so they may be far more than n.
 func (s *State) RevisionsFor(n uint64) uint64 {
 	if s.log.next-s.log.first <= n {
 		return s.Revision
