@@ -38,11 +38,11 @@ func Init(ctx context.Context, c Config, host Host) (result Founding, err error)
 	}
 	host.Dial = secure.Dial(host.Dial)
 	client := peers.NewPeers("init", host, dialTimeout)
-	client.Join = c.JoinToken
 	defer client.Close()
+	request := peers.Exchange{Method: http.MethodPost, Address: c.HTTPAddr, Target: "/v1/init"}
 	for {
-		failure := client.Call(ctx, http.MethodPost, c.HTTPAddr, "/v1/init", nil, &result)
-		if e, refused := errors.AsType[*kv.Error](failure); failure == nil || refused && e.Code != kv.CodeUnreachable {
+		failure := client.CallWithToken(ctx, c.JoinToken, request, nil, &result)
+		if e, refused := errors.AsType[*kv.Error](failure); failure == nil || refused && e.Code != kv.CodeUnreachable && e.Code != kv.CodeTimeout {
 			return result, failure
 		}
 		if err == nil || ctx.Err() == nil { // the deadline itself explains nothing

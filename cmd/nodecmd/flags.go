@@ -166,7 +166,7 @@ func list(to *[]string) func(string) error {
 // securityOptions returns the security flags that a node and a gateway share.
 func securityOptions(joinToken *string, t *node.TLS) []option {
 	return []option{
-		{"join-token-file FILE", secretFile(joinToken), "file with the shared secret that a node needs to join (default $" + node.JoinTokenVariable + ")"},
+		{"join-token-file FILE", secretFile(joinToken), "file with the shared secret that a node needs to found or join a cluster (default $" + node.JoinTokenVariable + ")"},
 		{"cert-file FILE", &t.Cert, "PEM certificate; with it, all client and peer connections must use TLS"},
 		{"key-file FILE", &t.Key, "private key of -cert-file"},
 		{"client-ca-file FILE", &t.ClientCA, "require client certificates signed by one of these CAs"},

@@ -219,22 +219,44 @@ func (srv *Server) forAdmins(h handler) handler {
 	}
 }
 
-// forJoiners restricts a handler to admins and to nodes that present the join token.
+// forJoiners restricts a handler to admins and to callers that know the join token.
 func (srv *Server) forJoiners(h handler) handler {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		shown := r.Header.Get(peers.HeaderJoinToken)
 		switch {
+		case r.Context().Value(provenKey{}) != nil:
+			return h(w, r)
 		case shown != "" && srv.Config.JoinToken != "":
 			if subtle.ConstantTimeCompare([]byte(shown), []byte(srv.Config.JoinToken)) != 1 {
-				return kv.Definite(kv.CodeUnauthenticated, "the join token does not match this cluster's")
+				return peers.WrongToken()
 			}
 			return h(w, r)
 		case srv.Config.JoinToken != "" && !srv.Node.Machine.State().Auth.On():
-			return kv.Definite(kv.CodeUnauthenticated, "a join token is needed: start the node with -join-token-file, or send the header %s", peers.HeaderJoinToken)
+			return kv.Definite(kv.CodeUnauthenticated, "a join token is needed: use -join-token-file, or send the header %s", peers.HeaderJoinToken)
 		}
 		if err := srv.Node.Administers(r.Context()); err != nil && r.Header.Get("Authorization") == "" && kv.ErrorOf(err).Code == kv.CodeUnauthenticated {
 			return kv.Definite(kv.CodeUnauthenticated, "authentication is on, so nodes need a join token: start all nodes of the cluster with -join-token-file")
 		}
 		return srv.forAdmins(h)(w, r)
 	}
+}
+
+// challenge serves GET /v1/challenge, which a caller needs to prove that it knows the join token.
+func (srv *Server) challenge(w http.ResponseWriter, _ *http.Request) error {
+	httpcodec.WriteJSON(w, http.StatusOK, srv.challenges.Issue())
+	return nil
+}
+
+type provenKey struct{}
+
+// withProof checks a request's proof of the join token, if it has one, and records a success in the
+// context. It runs before the handler, so that even a refused request uses up its challenge.
+func (srv *Server) withProof(ctx context.Context, r *http.Request) (context.Context, error) {
+	if r.Header.Get(peers.HeaderJoinProof) == "" || srv.Config.JoinToken == "" {
+		return ctx, nil
+	}
+	if err := srv.challenges.Check(r, srv.Config.JoinToken); err != nil {
+		return ctx, err
+	}
+	return context.WithValue(ctx, provenKey{}, true), nil
 }

@@ -12,6 +12,7 @@ import (
 	"rift/node/internal/api/httpcodec"
 	"rift/node/internal/command"
 	"rift/node/internal/kv"
+	"rift/node/internal/peers"
 	"rift/node/internal/shard"
 )
 
@@ -57,7 +58,8 @@ func (srv *Server) routes() http.Handler {
 		"GET /healthz":                   srv.healthy,
 		"GET /readyz":                    srv.ready,
 
-		httpcodec.ProfileRoute: srv.forAdmins(srv.profile),
+		httpcodec.ProfileRoute:       srv.forAdmins(srv.profile),
+		"GET " + peers.ChallengePath: srv.challenge,
 
 		"POST /v1/members/{id}/promote":    srv.onLeader(srv.forAdmins(srv.promoteMember)),
 		"POST /v1/sessions/{id}/keepalive": srv.onLeader(srv.sessionHandler(command.KeepSession)),
@@ -99,6 +101,9 @@ func (srv *Server) timed(pattern string, h handler) http.Handler {
 		ctx := r.Context()
 		if err == nil {
 			ctx, err = identified(r)
+		}
+		if err == nil {
+			ctx, err = srv.withProof(ctx, r)
 		}
 		if err == nil {
 			ctx, err = shard.WithLimit(ctx, r.Header.Get(shard.Header))

@@ -38,6 +38,8 @@ type Server struct {
 	rpc     *grpcapi.Server
 	serving sync.WaitGroup
 
+	challenges peers.Challenges
+
 	// ask sends a message to another node; see cluster.Node.AskNode.
 	ask     func(to string, message []byte, timeout time.Duration) (answer []byte, sent bool, err error)
 	forward func(w http.ResponseWriter, r *http.Request, body []byte, leader cluster.LeaderInfo) error

@@ -1,7 +1,7 @@
 // Package cluster runs a node as a member of a Raft cluster. From the inside out:
 //
 //	transport  Raft's messages, and when each peer last responded
-//	stream     Raft's connections, whose handshake compares cluster IDs
+//	stream     Raft's connections, whose handshake compares cluster IDs and proves membership
 //	proposer   batches the writes of many clients into few log entries
 //	View       linearizable reads on any node (batched ReadIndex)
 //	Join       membership changes: validated, caught up, and only with a live quorum
@@ -65,6 +65,7 @@ type Node struct {
 	usage      shardUsage
 	fresh      freshness
 	caughtUp   atomic.Bool   // the node has applied all that was committed when it started
+	storedAuth atomic.Bool   // the stable store says that authentication is on
 	founding   atomic.Bool   // a call of Init is in progress
 	stale      chan struct{} // signals that a read was served from possibly stale data
 	membership chan struct{} // a semaphore, held during a membership change
@@ -153,6 +154,9 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 	if n.identity, err = loadIdentity(n.config.ID, n.config.ClusterID, n.storage.Stable); err != nil {
 		return err
 	}
+	if err := n.loadAuth(); err != nil {
+		return err
+	}
 	if n.config.Trace {
 		n.Machine.Trace = &state.Tracer{Logger: n.logger}
 	}
@@ -178,6 +182,7 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 	}
 	logger := raftlog.Logger{Logger: n.logger.With("part", "raft")}
 	n.stream = newStream(host, listener, n.identity, 4*n.config.HeartbeatTimeout, n.logger)
+	n.stream.token = n.config.JoinToken
 	if existing || n.vouched() {
 		n.stream.admit()
 	}
@@ -215,7 +220,6 @@ func (n *Node) Run(answer func(question []byte) ([]byte, error)) {
 	n.answer = answer
 	n.proposer = newProposer(n)
 	n.peers = peers.NewPeers(n.config.ID, n.host, n.config.HeartbeatTimeout)
-	n.peers.Join = n.config.JoinToken
 	n.quorum = quorum{self: raft.ServerID(n.config.ID), contacts: &n.transport.contacts, probe: n.probeAll}
 	n.confirmed = signal.NewCoalescer(n.confirmLeadership)
 	n.asked = signal.NewCoalescer(n.askReadIndex)
@@ -223,9 +227,10 @@ func (n *Node) Run(answer func(question []byte) ([]byte, error)) {
 	standingOf, retry := n.standingOf, n.awaitRetry
 	n.stream.standingOf.Store(&standingOf)
 	n.transport.retry.Store(&retry)
+	n.stream.start(n.checkClaim)
 	tasks := []func(context.Context){
 		n.confirmed.Run, n.asked.Run, n.watchLeader, n.watchOwnLeadership,
-		n.register, n.catchUp, n.watchRemoval, n.ageTokens, n.keepFresh, n.hub.Run, n.watchDisk,
+		n.register, n.catchUp, n.watchRemoval, n.ageTokens, n.keepFresh, n.hub.Run, n.watchDisk, n.keepGuard,
 	}
 	if n.hooks.background != nil {
 		tasks = append(tasks, n.hooks.background)

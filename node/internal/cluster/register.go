@@ -12,6 +12,7 @@ import (
 
 	"rift/internal/base/sched"
 	"rift/node/internal/kv"
+	"rift/node/internal/peers"
 )
 
 const (
@@ -115,7 +116,8 @@ func (n *Node) tryRegister(ctx context.Context) error {
 	self := MemberRequest{ID: n.config.ID, Raft: n.config.RaftAddr, HTTP: n.config.HTTPAddr, Voter: !n.config.Learner, Cluster: n.identity.cluster()}
 	for i := 0; i < len(targets); i++ {
 		target := targets[i]
-		err := n.peers.Call(ctx, http.MethodPost, target, "/v1/members?timeout="+joinTimeout.String(), self, nil)
+		request := peers.Exchange{Method: http.MethodPost, Address: target, Target: "/v1/members?timeout=" + joinTimeout.String()}
+		err := n.peers.CallWithToken(ctx, n.config.JoinToken, request, self, nil)
 		var e *kv.Error
 		switch {
 		case err == nil:

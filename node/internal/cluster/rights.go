@@ -28,7 +28,7 @@ func (n *Node) catchingUp() bool {
 
 // Administers returns an error unless the caller may change the cluster itself.
 func (n *Node) Administers(ctx context.Context) error {
-	if !n.catchingUp() && !n.Machine.State().Auth.On() {
+	if !n.catchingUp() && !n.authenticates() {
 		return nil // at worst it has just been switched on
 	}
 	s, err := n.View(ctx)

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 
 	"rift/node/internal/command"
 	"rift/node/internal/config"
+	"rift/node/internal/peers"
 )
 
 // helloMagic opens every connection between nodes; its last character is the protocol's version.
@@ -34,7 +36,13 @@ const (
 	forAdmit purpose = "admit"
 	// like forProbe, and to learn whether the dialling node is still a member
 	forStanding purpose = "standing"
+	// like forProbe, and to learn whether the answering node has signed a challenge
+	forConfirm purpose = "confirm"
 )
+
+// forMembers reports whether only members may connect for this purpose. The others reveal no more
+// than the public status does.
+func (p purpose) forMembers() bool { return p == forRaft || p == forAdmit }
 
 // A hello is the line that the dialling node sends first. hashicorp/raft knows no cluster id:
 // without this exchange, a node of another cluster could join, vote and replicate by accident.
@@ -43,15 +51,22 @@ type hello struct {
 	Cluster string  `json:"cluster"` // "" if the node belongs to no cluster yet
 	ID      string  `json:"id"`
 	Format  int     `json:"format"` // the newest log format that the node understands; 0 means 1
+	// Proves means that a proof follows the welcome, if that has a challenge; see guard.go.
+	Proves bool `json:"proves,omitempty"`
+	// for forConfirm: a challenge of the dialing node, and the signature that it got
+	Challenge string `json:"challenge,omitempty"`
+	Signature string `json:"signature,omitempty"`
 }
 
 // A welcome is the line that answers a hello.
 type welcome struct {
-	Cluster string `json:"cluster"`
-	ID      string `json:"id"`
-	Format  int    `json:"format"`            // as in hello
-	Fresh   bool   `json:"fresh"`             // the node has no data, and waits to be admitted
-	Refused string `json:"refused,omitempty"` // why the connection is closed
+	Cluster   string `json:"cluster"`
+	ID        string `json:"id"`
+	Format    int    `json:"format"`              // as in hello
+	Fresh     bool   `json:"fresh"`               // the node has no data, and waits to be admitted
+	Refused   string `json:"refused,omitempty"`   // why the connection is closed
+	Challenge string `json:"challenge,omitempty"` // random; older releases send none
+	Confirmed bool   `json:"confirmed,omitempty"` // the response to forConfirm
 	standing
 }
 
@@ -70,23 +85,34 @@ type stream struct {
 	// answers forStanding; nil until raft runs
 	standingOf atomic.Pointer[func(id string) standing]
 
+	token      string // the join token; empty if there is none
+	processKey string // random, and never sent
+	// check decides whether a connection is from a member; see Node.checkClaim.
+	check func(claim) (proven bool, err error)
+
 	accepted chan net.Conn
 	closed   chan struct{}
 	once     sync.Once
 	serving  sync.WaitGroup
 	mu       sync.Mutex
-	open     map[net.Conn]struct{}
+	open     map[net.Conn]*claim // with the claim that each has yet to prove, or nil
 }
 
+// newStream returns a stream that accepts no connection until start is called.
 func newStream(host config.Host, l net.Listener, id *identity, timeout time.Duration, logger *slog.Logger) *stream {
 	s := &stream{
-		host: host, listener: l, identity: id, timeout: timeout, logger: logger,
-		admitted: make(chan struct{}), accepted: make(chan net.Conn), closed: make(chan struct{}), open: map[net.Conn]struct{}{},
+		host: host, listener: l, identity: id, timeout: timeout, logger: logger, processKey: rand.Text(),
+		admitted: make(chan struct{}), accepted: make(chan net.Conn), closed: make(chan struct{}), open: map[net.Conn]*claim{},
 	}
 	s.admit = sync.OnceFunc(func() { close(s.admitted) })
+	return s
+}
+
+// start begins to accept connections, which check must approve.
+func (s *stream) start(check func(claim) (proven bool, err error)) {
+	s.check = check
 	s.serving.Add(1)
 	go s.serve()
-	return s
 }
 
 // serve accepts connections, and runs each handshake in its own goroutine so that a silent peer
@@ -108,6 +134,7 @@ func (s *stream) serve() {
 			defer s.serving.Done()
 			if err := s.greet(conn); err != nil {
 				conn.Close()
+				s.forget(conn)
 				s.logger.Warn("refused a connection", "from", conn.RemoteAddr(), "reason", err)
 			}
 		}()
@@ -125,28 +152,12 @@ func (s *stream) greet(conn net.Conn) error {
 	if err := readLine(tracked, &in); err != nil {
 		return fmt.Errorf("read hello: %w", err)
 	}
-	own := s.identity.cluster()
-	out := welcome{Format: command.MaxFormat, Cluster: own, ID: s.identity.id, Fresh: !s.hasAdmission(0)}
-	switch {
-	case own != "" && in.Cluster != "" && own != in.Cluster:
-		out.Refused = fmt.Sprintf("this is cluster %q, not %q", own, in.Cluster)
-	case in.Purpose == forAdmit:
+	if err := s.handshake(conn, in); err != nil {
+		return err
+	}
+	if in.Purpose == forAdmit {
 		s.admit()
-	case in.Purpose == forStanding:
-		if standingOf := s.standingOf.Load(); standingOf != nil {
-			out.standing = (*standingOf)(in.ID)
-		}
-	case in.Purpose == forRaft && !s.hasAdmission(s.timeout/4):
-		// a leader's first messages come before the admission
-		out.Refused = "this node has no data and has not been admitted"
 	}
-	if err := writeLine(tracked, out); err != nil {
-		return fmt.Errorf("write welcome: %w", err)
-	}
-	if out.Refused != "" {
-		return errors.New(out.Refused)
-	}
-	s.formats.Store(in.ID, in.Format)
 	if in.Purpose != forRaft {
 		return tracked.Close()
 	}
@@ -157,6 +168,64 @@ func (s *stream) greet(conn net.Conn) error {
 	case <-s.closed:
 		return net.ErrClosed
 	}
+}
+
+// handshake responds to a hello. If only members may connect for its purpose, it checks the claim.
+func (s *stream) handshake(conn net.Conn, in hello) error {
+	out, c := s.welcome(in), claim{ID: in.ID}
+	if out.Refused == "" && in.Purpose.forMembers() && !in.Proves {
+		if err := s.letIn(conn, c); err != nil {
+			out.Refused = err.Error()
+		}
+	}
+	if err := writeLine(conn, out); err != nil {
+		return fmt.Errorf("write welcome: %w", err)
+	}
+	switch {
+	case out.Refused != "":
+		return errors.New(out.Refused)
+	case !in.Purpose.forMembers():
+		return nil
+	case in.Proves:
+		c.Challenge = out.Challenge
+		if err := readLine(conn, &c.proof); err != nil {
+			return fmt.Errorf("read proof: %w", err)
+		}
+		if err := s.letIn(conn, c); err != nil {
+			return err
+		}
+	}
+	s.formats.Store(in.ID, in.Format)
+	return nil
+}
+
+// letIn checks a connection's claim, and records it if it must be checked again.
+func (s *stream) letIn(conn net.Conn, c claim) error {
+	proven, err := s.check(c)
+	if err == nil && !proven {
+		s.setClaim(conn, &c)
+	}
+	return err
+}
+
+// welcome returns the response to a hello.
+func (s *stream) welcome(in hello) welcome {
+	own := s.identity.cluster()
+	out := welcome{Format: command.MaxFormat, Cluster: own, ID: s.identity.id, Fresh: !s.hasAdmission(0), Challenge: rand.Text()}
+	switch {
+	case own != "" && in.Cluster != "" && own != in.Cluster:
+		out.Refused = fmt.Sprintf("this is cluster %q, not %q", own, in.Cluster)
+	case in.Purpose == forConfirm:
+		out.Confirmed = peers.Verify(in.Signature, s.processKey, in.Challenge, in.ID)
+	case in.Purpose == forStanding:
+		if standingOf := s.standingOf.Load(); standingOf != nil {
+			out.standing = (*standingOf)(in.ID)
+		}
+	case in.Purpose == forRaft && !s.hasAdmission(s.timeout/4):
+		// a leader's first messages come before the admission
+		out.Refused = "this node has no data and has not been admitted"
+	}
+	return out
 }
 
 // hasAdmission reports whether the node takes part in raft, and waits for that for a while.
@@ -211,13 +280,13 @@ func (s *stream) Addr() net.Addr { return s.listener.Addr() }
 func (s *stream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	conn, _, err := s.greeted(ctx, string(address), forRaft)
+	conn, _, err := s.greeted(ctx, string(address), hello{Purpose: forRaft})
 	return conn, err
 }
 
 // ask connects only to learn which node is at an address.
 func (s *stream) ask(ctx context.Context, address string, p purpose) (welcome, error) {
-	conn, answer, err := s.greeted(ctx, address, p)
+	conn, answer, err := s.greeted(ctx, address, hello{Purpose: p})
 	if err != nil {
 		return answer, err
 	}
@@ -227,25 +296,33 @@ func (s *stream) ask(ctx context.Context, address string, p purpose) (welcome, e
 // errRefused marks the error of a peer that answered, and refused.
 var errRefused = errors.New("refused")
 
-func (s *stream) greeted(ctx context.Context, address string, p purpose) (net.Conn, welcome, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.timeout)
-	defer cancel()
+// greeted connects and performs the handshake. It completes the hello with this node's own fields.
+func (s *stream) greeted(ctx context.Context, address string, out hello) (net.Conn, welcome, error) {
+	if out.Purpose != forConfirm { // dialBack has its own timeout
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, s.timeout)
+		defer cancel()
+	}
 	conn, err := s.host.Dial(ctx, address)
 	if err != nil {
 		return nil, welcome{}, err
 	}
 	deadline, _ := ctx.Deadline()
 	conn.SetDeadline(deadline)
-	if p == forStanding { // a silent peer must not hold up a node that stops
+	if out.Purpose == forStanding || out.Purpose == forConfirm { // a silent peer must not hold up a node that stops
 		defer context.AfterFunc(ctx, func() { conn.Close() })()
 	}
 	var answer welcome
-	err = writeLine(conn, hello{Purpose: p, Format: command.MaxFormat, Cluster: s.identity.cluster(), ID: s.identity.id})
+	out.Format, out.Cluster, out.ID, out.Proves = command.MaxFormat, s.identity.cluster(), s.identity.id, out.Purpose.forMembers()
+	err = writeLine(conn, out)
 	if err == nil {
 		err = readLine(conn, &answer)
 	}
 	if err == nil && answer.Refused != "" {
 		err = fmt.Errorf("%w by %s: %s", errRefused, address, answer.Refused)
+	}
+	if err == nil && out.Proves && answer.Challenge != "" {
+		err = writeLine(conn, s.prove(answer)) // a refusal closes the connection; waiting would cost a round trip
 	}
 	if err != nil {
 		conn.Close()
@@ -294,12 +371,15 @@ func (s *stream) track(conn net.Conn) (net.Conn, bool) {
 	if s.open == nil {
 		return nil, false
 	}
-	s.open[conn] = struct{}{}
-	return &trackedConn{Conn: conn, forget: func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		delete(s.open, conn)
-	}}, true
+	s.open[conn] = nil
+	return &trackedConn{Conn: conn, forget: func() { s.forget(conn) }}, true
+}
+
+// forget undoes track.
+func (s *stream) forget(conn net.Conn) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.open, conn)
 }
 
 type trackedConn struct {

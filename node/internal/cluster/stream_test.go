@@ -31,6 +31,7 @@ func testStreamWithin(t *testing.T, id, cluster string, timeout time.Duration) *
 		t.Fatal(err)
 	}
 	s := newStream(host, listener, identity, timeout, nodetest.Logger(t))
+	s.start(func(claim) (bool, error) { return true, nil })
 	t.Cleanup(func() { s.Close() })
 	return s
 }

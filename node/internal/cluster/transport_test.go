@@ -66,16 +66,7 @@ func TestLongMessagesAreSentInParts(t *testing.T) {
 // Heartbeats must take raft's main loop: on the library's fast path they change the term under the
 // leader's feet (hashicorp/raft issue 695).
 func TestHeartbeatsTakeTheMainLoop(t *testing.T) {
-	host := nodetest.Host()
-	listener, err := host.Listen("127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	id, err := loadIdentity("n1", "", raft.NewInmemStore())
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := newStream(host, listener, id, nodetest.Patience, nodetest.Logger(t))
+	s := testStream(t, "n1", "")
 	s.admit()
 	tr := newTransport(wire.New(s, nodetest.Patience, nodetest.Logger(t)))
 	defer tr.Close()

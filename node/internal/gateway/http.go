@@ -10,6 +10,7 @@ import (
 	"rift/node/internal/api/httpcodec"
 	"rift/node/internal/gateway/upstream"
 	"rift/node/internal/kv"
+	"rift/node/internal/peers"
 )
 
 // A handler answers a request, or returns an error and has written nothing.
@@ -33,6 +34,8 @@ func (g *Gateway) routes(hosts httpcodec.Hosts) http.Handler {
 		"DELETE /key/{key}": g.writeKey,
 		"GET /status":       g.toHome,
 		"POST /join":        g.toHome,
+
+		"GET " + peers.ChallengePath: g.toHome, // for nodes that join through a gateway
 
 		"GET /v1/auth":        g.toHome,
 		"GET /v1/auth/":       g.toHome,

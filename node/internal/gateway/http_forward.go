@@ -14,7 +14,7 @@ import (
 // passedHeaders are the headers that nodes get from clients, besides Authorization. Nodes trust the
 // gateway like one of their own, so no others may pass.
 var passedHeaders = []string{
-	"Content-Type", "Rift-Session", "Rift-Sequence", peers.HeaderJoinToken,
+	"Content-Type", "Rift-Session", "Rift-Sequence", peers.HeaderJoinToken, peers.HeaderJoinProof,
 	"Grpc-Metadata-Hasleader", "Grpc-Metadata-Token", // etcd's
 }
 

@@ -30,8 +30,10 @@ const (
 	HeaderTimeout = "Rift-Timeout"
 	// the address of the client whose request is forwarded
 	HeaderClient = "Rift-Client"
-	// proves that a node may join
+	// the join token itself, as operators send it
 	HeaderJoinToken = "Rift-Join-Token"
+	// a proof of the join token that is valid for one request; see Prove
+	HeaderJoinProof = "Rift-Join-Proof"
 )
 
 // Host is the Host header of requests from nodes and gateways. Every node accepts it, whichever
@@ -44,7 +46,6 @@ const MaxAnswer = 64 << 20
 // Peers is a node's HTTP client for the other members.
 type Peers struct {
 	self   string
-	Join   string // the join token, for nodes that join; "" if there is none
 	client http.Client
 }
 
@@ -110,18 +111,23 @@ func (p *Peers) do(ctx context.Context, x *Exchange) error {
 // Call sends in as JSON, if it is not nil, and decodes the answer into out. An error that the other
 // node answered with comes back as an *Error.
 func (p *Peers) Call(ctx context.Context, method, address, target string, in, out any) error {
-	if address == "" {
+	return p.CallWithToken(ctx, "", Exchange{Method: method, Address: address, Target: target}, in, out)
+}
+
+// CallWithToken is like Call, and proves that the caller knows a join token, unless that is empty.
+func (p *Peers) CallWithToken(ctx context.Context, token string, x Exchange, in, out any) error {
+	if x.Address == "" {
 		return errors.New("its HTTP address is not known yet")
 	}
-	x := Exchange{Method: method, Address: address, Target: target}
-	if p.Join != "" {
-		x.Header = http.Header{HeaderJoinToken: {p.Join}}
-	}
+	x.Header = http.Header{}
 	if in != nil {
 		var err error
 		if x.Body, err = json.Marshal(in); err != nil {
 			return err
 		}
+	}
+	if err := Prove(ctx, &p.client, token, &x); err != nil {
+		return err
 	}
 	if err := p.do(ctx, &x); err != nil {
 		return err

@@ -19,6 +19,9 @@ const (
 // KeyCluster is where the stable store keeps the cluster's id.
 const KeyCluster = "rift/cluster"
 
+// KeyAuth is where the stable store records whether authentication is on: 1 if so.
+const KeyAuth = "rift/auth"
+
 // A voteStore keeps the term and the candidate of the last vote in one record. Raft writes them
 // separately, term first. A crash in between pairs the new term with the old candidate, which is
 // then granted a second vote in that term (hashicorp/raft issue 661).

@@ -103,7 +103,10 @@ func (c *client) send(ctx context.Context, address string, x call) error {
 		return err
 	}
 	r.Host = peers.Host
-	r.Header.Set(peers.HeaderJoinToken, c.joinToken)
+	signed := peers.Exchange{Method: x.method, Address: address, Target: x.target, Body: body.Bytes(), Header: r.Header}
+	if err := peers.Prove(ctx, &c.http, c.joinToken, &signed); err != nil {
+		return err
+	}
 	if x.linearizable {
 		r.Header.Set(shard.LinearizableHeader, "true")
 	}
