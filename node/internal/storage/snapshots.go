@@ -28,6 +28,10 @@ func OpenSnapshots(o Options) (raft.SnapshotStore, error) {
 	}
 	s := durableSnapshots{files, filepath.Join(o.Dir, SnapshotFolder), o.KeyFile != ""}
 	if !o.ReadOnly {
+		// Raft lets every user read its files, and the data directory may be open to them too.
+		if err := os.Chmod(s.dir, 0o700); err != nil {
+			o.Logger.Warn("cannot make the snapshots private", "error", err) // another user may own them
+		}
 		if err := s.settle(); err != nil {
 			return nil, fmt.Errorf("make the snapshots in %s durable: %w", o.Dir, err)
 		}

@@ -44,3 +44,17 @@ func TestTwoSnapshotsMayHaveTheSameName(t *testing.T) {
 		}
 	})
 }
+
+func TestOtherUsersCannotReadSnapshots(t *testing.T) {
+	dir := t.TempDir()
+	if _, err := OpenSnapshots(Options{Dir: dir, Logger: slog.New(slog.DiscardHandler)}); err != nil {
+		t.Fatal(err)
+	}
+	info, err := os.Stat(filepath.Join(dir, SnapshotFolder))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if mode := info.Mode().Perm(); mode != 0o700 {
+		t.Errorf("the directory of the snapshots has the mode %o", mode)
+	}
+}
