@@ -135,11 +135,14 @@ var DiskModels = host.DiskModels
 // ErrNoAgent means that the engine will not start a container with the privileges that faults need.
 var ErrNoAgent = docker.ErrNoAgent
 
-// NewDocker returns hosts that use the container engine selected by the environment. It fails if
+// ErrNamedEngine means that Rift cannot use the engine that DOCKER_HOST or a Docker context names.
+var ErrNamedEngine = docker.ErrNamedEngine
+
+// NewDocker returns hosts that use the same container engine as the docker command. It fails if
 // the engine does not respond.
 func NewDocker(ctx context.Context, o HostsOptions) (*Docker, error) { return docker.New(ctx, o) }
 
-// DockerEngine returns a client for the container engine selected by the environment. It fails if
+// DockerEngine returns a client for the container engine that the docker command uses. It fails if
 // the engine does not respond.
 func DockerEngine(ctx context.Context) (*dockerclient.Client, error) { return docker.Engine(ctx) }
 

@@ -14,3 +14,6 @@ const AgentCommand = "agent"
 
 // ErrNoAgent means that the engine will not start a container with the privileges that faults need.
 var ErrNoAgent = errors.New("cannot start the container that injects faults next to the nodes")
+
+// ErrNamedEngine means that Rift cannot use the engine that DOCKER_HOST or a Docker context names.
+var ErrNamedEngine = errors.New("cannot use the Docker engine")

@@ -124,6 +124,9 @@ func (d *Hosts) Create(ctx context.Context, names []string) ([]host.Node, error)
 		return nil, fmt.Errorf("get Docker's cgroup settings: %w", err)
 	}
 	d.resources = nodeResources(info)
+	if err := shareEngine(ctx); err != nil {
+		return nil, err
+	}
 	if err := d.createNetwork(ctx); err != nil {
 		return nil, err
 	}

@@ -6,9 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -20,13 +18,22 @@ import (
 // pingTime limits the wait for an engine's first response.
 const pingTime = 10 * time.Second
 
-// Engine returns a client for the engine selected by the environment. It fails if the engine does
-// not respond.
+// Engine returns a client for the engine that the docker command uses. It fails if that engine does
+// not respond, and never tries another.
 func Engine(ctx context.Context) (*dockerclient.Client, error) {
-	if err := errors.Join(forgetSettings(), nameEngine()); err != nil {
-		return nil, err
+	e, err := findEndpoint()
+	var engine *dockerclient.Client
+	if err == nil {
+		engine, err = connect(ctx, e)
 	}
-	engine, err := dockerclient.NewClientWithOpts(dockerclient.FromEnv, dockerclient.WithAPIVersionNegotiation())
+	if err != nil && e.namedBy != "" {
+		err = fmt.Errorf("%w that %s names: %w", ErrNamedEngine, e.namedBy, err)
+	}
+	return engine, err
+}
+
+func connect(ctx context.Context, e endpoint) (*dockerclient.Client, error) {
+	engine, err := e.client()
 	if err != nil {
 		return nil, fmt.Errorf("connect to Docker: %w", err)
 	}
@@ -44,25 +51,34 @@ func Engine(ctx context.Context) (*dockerclient.Client, error) {
 	return engine, nil
 }
 
-// engineVariable selects the engine, for both Docker's client and testcontainers.
-const engineVariable = "DOCKER_HOST"
-
-// nameEngine sets DOCKER_HOST if it is unset: to the system's engine, or else the user's.
-func nameEngine() error {
-	if os.Getenv(engineVariable) != "" {
-		return nil
+// shareEngine makes testcontainers use the same engine as [Engine]. That engine must just
+// have responded to a request for its info, since testcontainers tries others if it does not.
+func shareEngine(ctx context.Context) error {
+	if err := errors.Join(forgetSettings(), exportEndpoint()); err != nil {
+		return err
 	}
-	home, _ := os.UserHomeDir() // without one there is no engine below it
-	for _, socket := range []string{
-		"/var/run/docker.sock", filepath.Join(os.Getenv("XDG_RUNTIME_DIR"), "docker.sock"),
-		filepath.Join(home, ".docker/run/docker.sock"), filepath.Join(home, ".docker/desktop/docker.sock"),
-	} {
-		if conn, err := net.DialTimeout("unix", socket, pingTime); err == nil {
-			return errors.Join(conn.Close(), os.Setenv(engineVariable, "unix://"+socket))
-		}
+	// It chooses once for the whole process, so a canceled run must not make the choice fail.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+	theirs, err := testcontainers.NewDockerClientWithOpts(ctx)
+	if err != nil {
+		return fmt.Errorf("connect testcontainers to Docker: %w", err)
 	}
-	return nil // the client will report the missing engine
+	defer theirs.Close()
+	if e, _ := findEndpoint(); theirs.DaemonHost() != e.host { // it has been found before
+		return fmt.Errorf("testcontainers cannot use the Docker engine at %s", e.host)
+	}
+	return nil
 }
+
+// exportEndpoint changes the environment only once, since other runs may be reading it.
+var exportEndpoint = sync.OnceValue(func() error {
+	e, err := findEndpoint()
+	if err != nil {
+		return err
+	}
+	return e.export()
+})
 
 // forgetSettings makes testcontainers load empty settings. A user's settings for other tests could
 // rename our images or select another engine. It also disables the reaper, whose image would have

@@ -42,10 +42,11 @@ func (c Command) Do(ctx context.Context, cluster string) (exit int, done bool, e
 	}
 	unreachable := false // Docker responds, but its containers are unreachable
 	if cluster != "local" {
-		answers, exit, done, err := c.on("docker").nextToNodes(ctx)
-		if done || answers && err == nil || cluster == "docker" {
+		noEngine, exit, done, err := c.on("docker").nextToNodes(ctx)
+		if done || noEngine == nil && err == nil || cluster == "docker" {
 			return exit, done, err
 		}
+		c.mentionEngine(noEngine)
 		if err != nil && !errors.Is(err, harness.ErrNoAgent) {
 			return 0, false, err
 		}
@@ -90,8 +91,16 @@ func (c Command) on(cluster string) Command {
 // this process cannot inject faults into its containers. It reports whether it did, and the exit
 // code.
 func (c Command) NextToNodes(ctx context.Context) (exit int, done bool, err error) {
-	_, exit, done, err = c.nextToNodes(ctx)
+	noEngine, exit, done, err := c.nextToNodes(ctx)
+	c.mentionEngine(noEngine)
 	return exit, done, err
+}
+
+// mentionEngine reports why the command does without Docker, if the user has named an engine.
+func (c Command) mentionEngine(noEngine error) {
+	if errors.Is(noEngine, harness.ErrNamedEngine) {
+		fmt.Fprintf(c.Err, "rift: not using Docker: %v\n", noEngine)
+	}
 }
 
 // columnsVariable passes the width of the user's terminal to a rift in a container.
@@ -105,21 +114,21 @@ func InheritedColumns() int {
 	return columns
 }
 
-// nextToNodes is like NextToNodes, but also reports whether an engine responds.
-func (c Command) nextToNodes(ctx context.Context) (answers bool, exit int, done bool, err error) {
+// nextToNodes is like NextToNodes, but also returns why no engine can be used.
+func (c Command) nextToNodes(ctx context.Context) (noEngine error, exit int, done bool, err error) {
 	engine, err := harness.DockerEngine(ctx)
 	if err != nil {
-		return false, 0, false, nil // the caller does without Docker, or retries and reports the error
+		return err, 0, false, nil // the caller does without Docker, or retries and reports the error
 	}
 	defer engine.Close()
 	why, err := harness.Apart(ctx, engine)
 	if err != nil || why == "" {
-		return true, 0, false, err
+		return nil, 0, false, err
 	}
 	fmt.Fprintf(c.Err, "running in a container next to the nodes, because %s\n", why)
 	// Only the inner process knows which lines are commands, so it has to wrap its own output.
 	_ = os.Setenv(columnsVariable, strconv.Itoa(terminal.Columns(c.Out))) // the name is valid
 	defer os.Unsetenv(columnsVariable)
 	exit, err = harness.Beside(ctx, engine, c.Args, sidecar.Side{Output: cmp.Or(c.Output, terminal.Unfolded(c.Out)), Errors: c.Err})
-	return true, exit, err == nil, err
+	return nil, exit, err == nil, err
 }

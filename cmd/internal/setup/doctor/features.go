@@ -101,7 +101,7 @@ func tryDocker(ctx context.Context) Finding {
 	f := Finding{Name: "Docker"}
 	client, err := harness.DockerEngine(ctx)
 	if err != nil {
-		f.fail(err, findEngine().remedy())
+		f.fail(err, findEngine(err).remedy())
 		return f
 	}
 	defer client.Close()

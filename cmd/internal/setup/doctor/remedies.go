@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"rift/harness"
 	"rift/harness/machine"
 	"rift/internal/base/host/remedy"
 	"rift/internal/base/host/scope"
@@ -91,23 +92,23 @@ func cgroupRemedy(own string, inScope, rootless bool) remedy.Remedy {
 
 // An engine is what can be seen of a Docker that does not respond.
 type engine struct {
-	named     bool  // by DOCKER_HOST
+	named     bool  // by DOCKER_HOST or a context
 	socket    error // of accessing the system's
 	installed bool
 }
 
-func findEngine() engine {
+func findEngine(failure error) engine {
 	_, missing := exec.LookPath("dockerd")
 	if missing != nil {
 		_, missing = os.Stat("/usr/sbin/dockerd") // which is not in a user's PATH on Debian
 	}
-	return engine{named: os.Getenv("DOCKER_HOST") != "", socket: unix.Access("/var/run/docker.sock", unix.W_OK), installed: missing == nil}
+	return engine{named: errors.Is(failure, harness.ErrNamedEngine), socket: unix.Access("/var/run/docker.sock", unix.W_OK), installed: missing == nil}
 }
 
 func (e engine) remedy() remedy.Remedy {
 	switch {
 	case e.named:
-		return remedy.Remedy{Text: "point DOCKER_HOST at a running Docker Engine"}
+		return remedy.Remedy{Text: "start that engine, or select another with DOCKER_HOST or `docker context use`"}
 	case errors.Is(e.socket, fs.ErrPermission):
 		return remedy.Remedy{Text: "join the docker group, and then log in again", Command: `sudo usermod -aG docker "$USER"`}
 	case e.installed:

@@ -44,6 +44,9 @@ func (r Runner) chooseHosts(ctx context.Context, o harness.HostsOptions) (harnes
 		return harness.NewKubernetes(ctx, o, r.Namespace)
 	case "docker":
 		docker, err := harness.NewDocker(ctx, o)
+		if errors.Is(err, harness.ErrNamedEngine) {
+			return nil, fmt.Errorf("--cluster docker: %w", err)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("--cluster docker: %w; %s", err, StartDocker)
 		}
