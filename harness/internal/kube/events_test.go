@@ -15,7 +15,7 @@ import (
 
 func runningPod(name string) (p kubectl.Pod) {
 	p.Name, p.UID, p.Spec.NodeName, p.Status.PodIP = name, name, "m1", netip.MustParseAddr("10.0.0.1")
-	p.Spec.Containers = []struct{ Name string }{{"kv"}}
+	p.Spec.Containers = []kubectl.ContainerSpec{{Name: "kv"}}
 	p.Status.ContainerStatuses = []kubectl.Container{{Name: "kv", ContainerID: "containerd://first"}}
 	return p
 }

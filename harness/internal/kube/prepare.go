@@ -88,7 +88,8 @@ func (h *Hosts) checkUnused(ctx context.Context) error {
 // claim is a PersistentVolumeClaim.
 type claim struct{ Metadata kubectl.Metadata }
 
-// read returns the objects of the chart and the manifests, if all can be in the namespace.
+// read returns the objects of the chart and the manifests, if all can be in the namespace, and
+// none can change the files of a machine.
 func (h *Hosts) read(ctx context.Context) (objects []kubectl.Object, err error) {
 	if h.spec.Chart.Path != "" {
 		if objects, err = h.api.Render(ctx, h.spec.Chart); err != nil {
@@ -104,6 +105,9 @@ func (h *Hosts) read(ctx context.Context) (objects []kubectl.Object, err error) 
 	}
 	for _, o := range objects {
 		if _, err := h.api.Collection(ctx, o); err != nil {
+			return nil, err
+		}
+		if err := kubectl.CheckContained(o); err != nil {
 			return nil, err
 		}
 	}
@@ -141,6 +145,9 @@ func (h *Hosts) ready() (bool, error) {
 	for _, p := range pods {
 		if _, err := h.agentPod(p.Spec.NodeName); err != nil {
 			return false, err
+		}
+		if err := p.Spec.CheckContained(); err != nil && !h.reference() { // an operator has created it
+			return false, fmt.Errorf("pod %s: %w", p.Name, err)
 		}
 		switch {
 		case p.Spec.HostNetwork:

@@ -108,6 +108,8 @@ func TestRefusals(t *testing.T) {
 	} {
 		l.refuses(want, args...)
 	}
+	l.refuses("could change the files in /var/tmp/canary", system("---\n{apiVersion: v1, kind: Pod, metadata: {name: kv}, spec: {"+
+		"containers: [{name: a, image: rift, volumeMounts: [{name: v, mountPath: /v}]}], volumes: [{name: v, hostPath: {path: /var/tmp/canary}}]}}"))
 	const claim = "---\n{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-kv-a-0}, " +
 		"spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
 	l.kubectl("create", "--filename", l.file("claim.yaml", claim))

@@ -61,13 +61,8 @@ type Taint struct{ Effect string }
 // Pod is a group of containers that share an address.
 type Pod struct {
 	Metadata `json:"metadata"`
-	Spec     struct {
-		NodeName    string
-		HostNetwork bool
-		Containers  []struct{ Name string }
-		Volumes     []struct{ PersistentVolumeClaim struct{ ClaimName string } }
-	}
-	Status struct {
+	Spec     PodSpec
+	Status   struct {
 		Phase             string
 		PodIP, HostIP     netip.Addr
 		Conditions        []Condition
