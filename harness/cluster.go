@@ -229,7 +229,7 @@ func namesOf(nodes []Node) []string {
 func (c *Cluster) Host(node string) (nemesis.Host, bool) {
 	h, up := c.hosts.Host(node)
 	n, _ := c.Node(node)
-	h.Port, h.Stop, h.Data = c.Peer(node).Port(), c.launch(node).Stop, n.Data
+	h.Port, h.Stop, h.Data = c.Peer(node).Port(), c.launch(node).Stop, cmp.Or(h.Data, n.Data)
 	if s, ok := c.declared().(listening); ok && len(c.All()) == 1 { // it may not listen for peers
 		h.Port = cmp.Or(s.ClientPortOf(n), h.Port)
 	}

@@ -133,10 +133,14 @@ func (f *FS) serveHeld(listener uintptr) (done bool) {
 	}
 }
 
-// concerns reports whether the call's first argument is a file of this file system.
+// concerns reports whether the call's first argument is a file of this file system. The caller may
+// have mounted a part of it anywhere.
 func (f *FS) concerns(call heldCall) bool {
-	path, err := os.Readlink(call.descriptor())
-	return err == nil && within(f.options.Mountpoint, path)
+	var file, own unix.Statx_t
+	err := errors.Join(
+		unix.Statx(unix.AT_FDCWD, call.descriptor(), unix.AT_STATX_DONT_SYNC, 0, &file),
+		unix.Statx(unix.AT_FDCWD, f.options.Mountpoint, unix.AT_STATX_DONT_SYNC, 0, &own))
+	return err == nil && file.Dev_major == own.Dev_major && file.Dev_minor == own.Dev_minor
 }
 
 // evictFor gives the dropped pages that the kernel is about to evict their content on the disk.

@@ -15,7 +15,7 @@ import (
 // Now returns the launch to use for the node's current data, and whether that is First. data is the
 // host path of its data directory, and wiped reports whether a fault has wiped it.
 func (l Launch) Now(n Node, data string, wiped bool) (now Launch, first bool) {
-	return l.For(l.First != nil && l.empty(n, data), wiped)
+	return l.For(l.First != nil && l.Empty(n.Data, data), wiped)
 }
 
 // For is like Now for a caller that knows whether the data directory is empty.
@@ -49,8 +49,8 @@ func (l Launch) Readdressed() Launch {
 	return l
 }
 
-// empty reports whether a data directory holds no files other than l.Texts.
-func (l Launch) empty(n Node, data string) bool {
+// Empty reports whether a node's directory holds no files other than l.Texts. data is its host path.
+func (l Launch) Empty(dir, data string) bool {
 	return nil == filepath.WalkDir(data, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
@@ -59,7 +59,7 @@ func (l Launch) empty(n Node, data string) bool {
 		if err != nil {
 			return err
 		}
-		if _, own := l.Texts[filepath.Join(n.Data, below)]; !own {
+		if _, own := l.Texts[filepath.Join(dir, below)]; !own {
 			return fs.ErrExist
 		}
 		return nil
@@ -70,23 +70,6 @@ func (l Launch) empty(n Node, data string) bool {
 func Below(folder, path string) (rel string, ok bool) {
 	rel, err := filepath.Rel(folder, filepath.Clean(path))
 	return rel, err == nil && filepath.IsLocal(rel) && rel != "."
-}
-
-// WriteTexts writes those of l.Texts that are inside the node's data directory, whose host path is
-// data, or in [Aside].
-func (l Launch) WriteTexts(n Node, data string, owner Owner) error {
-	for path, text := range l.Texts {
-		var err error
-		if below, ok := Below(n.Data, path); ok {
-			err = owner.WriteText(data, below, text)
-		} else if below, ok := Below(Aside(n), path); ok {
-			err = owner.WriteText(filepath.Dir(data), filepath.Join(filepath.Base(Aside(n)), below), text)
-		}
-		if err != nil {
-			return fmt.Errorf("write %s for %s: %w", path, n.Name, err)
-		}
-	}
-	return nil
 }
 
 // Owner is the owner of a file.
@@ -101,25 +84,34 @@ func (o Owner) Own(path string) error {
 	return os.Lchown(path, o.UID, o.GID)
 }
 
-// WriteText writes a text file below folder, creating parent directories as needed.
+// WriteText writes a text file below folder, creating parent directories as needed. It fails if a
+// link, which a node may have left there, leads out of folder.
 func (o Owner) WriteText(folder, below, text string) error {
-	path := folder
+	root, err := os.OpenRoot(folder)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	own := func(path string) error {
+		if o == (Owner{}) {
+			return nil
+		}
+		return root.Lchown(path, o.UID, o.GID)
+	}
+	var dir string
 	for part := range strings.SplitSeq(filepath.Dir(below), string(filepath.Separator)) {
-		path = filepath.Join(path, part)
-		if err := os.Mkdir(path, 0o755); err == nil {
-			err = o.Own(path)
-			if err != nil {
-				return err
-			}
-		} else if !os.IsExist(err) {
+		dir = filepath.Join(dir, part)
+		if err = root.Mkdir(dir, 0o755); err == nil {
+			err = own(dir)
+		}
+		if err != nil && !os.IsExist(err) {
 			return err
 		}
 	}
-	path = filepath.Join(folder, below)
-	if err := os.WriteFile(path, []byte(text), TextMode(text)); err != nil {
+	if err := root.WriteFile(below, []byte(text), TextMode(text)); err != nil {
 		return err
 	}
-	return o.Own(path)
+	return own(below)
 }
 
 // TextMode returns the mode for a text file. Scripts are executable.

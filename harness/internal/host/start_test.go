@@ -17,7 +17,7 @@ func TestANodeWithoutDataStartsInAWayOfItsOwn(t *testing.T) {
 	if _, first := l.Now(n, data, true); first {
 		t.Error("it is the first again when its data have been wiped")
 	}
-	if err := l.WriteTexts(n, data, Owner{}); err != nil {
+	if err := (Owner{}).WriteText(data, "conf/kv.conf", "x"); err != nil {
 		t.Fatal(err)
 	}
 	if text, err := os.ReadFile(filepath.Join(data, "conf", "kv.conf")); string(text) != "x" {
@@ -31,5 +31,16 @@ func TestANodeWithoutDataStartsInAWayOfItsOwn(t *testing.T) {
 	}
 	if now, first := l.Now(n, data, false); first || now.Program != "later" {
 		t.Errorf("with data it is started as %q, first %t", now.Program, first)
+	}
+}
+
+func TestATextIsNotWrittenThroughANodesLink(t *testing.T) {
+	data, outside := t.TempDir(), t.TempDir()
+	if err := os.Symlink(outside, filepath.Join(data, "conf")); err != nil {
+		t.Fatal(err)
+	}
+	err := Owner{}.WriteText(data, "conf/kv.conf", "x")
+	if written, _ := os.ReadDir(outside); err == nil || len(written) > 0 {
+		t.Errorf("wrote %v, error %v", written, err)
 	}
 }

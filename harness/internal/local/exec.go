@@ -9,21 +9,18 @@ import (
 	"os"
 	"os/exec"
 	"os/user"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"syscall"
 	"time"
 
-	"rift/harness/internal/bridge"
 	"rift/harness/internal/host"
-	"rift/nemesis/netspace"
 	"rift/nemesis/vdso"
 )
 
 var _ host.Executor = (*Hosts)(nil)
 
-// Exec runs a command in a running node's network namespace, as the node's user.
+// Exec runs a command in a running node's sandbox, as the node's user.
 func (l *Hosts) Exec(ctx context.Context, node string, command, env []string) ([]byte, error) {
 	l.mu.Lock()
 	n, err := l.node(node)
@@ -34,15 +31,18 @@ func (l *Hosts) Exec(ctx context.Context, node string, command, env []string) ([
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Dir = filepath.Dir(n.Data)
-	cmd.Env = slices.Concat([]string{"PATH=" + os.Getenv("PATH")}, n.launch.Env, env)
+	var cmd *exec.Cmd
 	var printed bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &printed, &printed
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: credential(n.owner)}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = time.Second
-	if err := netspace.Inside(netspace.Path(bridge.Namespace(l.tag, node)), cmd.Start); err != nil {
+	err = n.sandbox.Do(func() error { // the program is looked up among the node's files
+		cmd = exec.CommandContext(ctx, command[0], command[1:]...)
+		cmd.Env = slices.Concat([]string{"PATH=" + os.Getenv("PATH")}, n.launch.Env, env)
+		cmd.Stdout, cmd.Stderr = &printed, &printed
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: credential(n.owner)}
+		cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+		cmd.WaitDelay = time.Second
+		return cmd.Start()
+	})
+	if err != nil {
 		return nil, err
 	}
 	_ = vdso.AwaitEnd(cmd.Process.Pid) // a clock fault may stop it, which Wait mistakes for an exit

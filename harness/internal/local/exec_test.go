@@ -16,8 +16,8 @@ import (
 
 // The clock fault stops each program that starts on a node, and so also a command.
 func TestCommandSurvivesTheClockFault(t *testing.T) {
-	l, _ := startNodes(t, hosttest.Options(t, newTag(t), t.TempDir()), "n1")
-	pipe := filepath.Join(t.TempDir(), "pipe")
+	l, nodes := startNodes(t, hosttest.Options(t, newTag(t), t.TempDir()), "n1")
+	pipe := filepath.Join(nodes[0].Data, "pipe")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}

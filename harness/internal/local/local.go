@@ -21,6 +21,7 @@ import (
 	"rift/harness/internal/bridge"
 	"rift/harness/internal/host"
 	"rift/harness/internal/libraries"
+	"rift/harness/internal/sandbox"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 	"rift/nemesis/netspace"
@@ -30,7 +31,8 @@ import (
 const shutdownTime = 2 * time.Second
 
 // Hosts runs nodes as processes in network namespaces, connected by a bridge in the harness's
-// namespace. It needs root, or an Enclosure. Nodes see the host's file system unchanged.
+// namespace. It needs root, or an Enclosure. Each node runs in a sandbox, so it can read this
+// machine's files, but cannot change them.
 type Hosts struct {
 	host.Exits
 
@@ -57,11 +59,19 @@ type node struct {
 	wiped   bool
 	process *process // the last that was started; nil before
 	group   string   // its cgroup, if the machine provides one
+
+	sandbox    *sandbox.Sandbox // nil before its first start
+	volumes    []sandbox.Mount  // the data directory comes first; a relaunch keeps them
+	hasVolumes bool             // whether their directories exist
 }
 
 // New checks that this process may create network namespaces, but creates nothing yet.
 func New(o host.Options) (*Hosts, error) {
 	if err := Able(); err != nil {
+		return nil, err
+	}
+	var err error
+	if o.Data, err = filepath.Abs(o.Data); err != nil {
 		return nil, err
 	}
 	return &Hosts{
@@ -137,7 +147,8 @@ func (l *Hosts) Prepare(_ context.Context, launches map[string]host.Launch) erro
 
 // take sets how a node is started from now on.
 func (n *node) take(launch host.Launch) (err error) {
-	if n.launch, err = resolve(launch); err != nil {
+	taken, err := resolve(launch)
+	if err != nil {
 		return err
 	}
 	if launch.First != nil {
@@ -145,13 +156,13 @@ func (n *node) take(launch host.Launch) (err error) {
 		if err != nil {
 			return err
 		}
-		n.launch.First = &first
+		taken.First = &first
 	}
-	for path := range launch.Texts {
-		_, aside := host.Below(host.Aside(n.Node), path)
-		if _, below := host.Below(n.Data, path); !below && !aside {
-			return fmt.Errorf("it needs %s, but local nodes share this machine's file system: use a path under $DATA, or --cluster docker", path)
-		}
+	if err := checkVolumes(taken); err != nil {
+		return err
+	}
+	if n.launch = taken; n.volumes == nil {
+		n.volumes = volumesOf(n.Node, launch)
 	}
 	if n.owner, err = ownerOf(launch.User); err != nil {
 		return err
@@ -166,7 +177,7 @@ func resolve(launch host.Launch) (host.Launch, error) {
 	}
 	for there, here := range launch.Files {
 		if there != here {
-			return launch, fmt.Errorf("it needs %s at %s, but local nodes share this machine's file system; use --cluster docker", here, there)
+			return launch, fmt.Errorf("it needs %s at %s, but local nodes see this machine's files at their own paths; use --cluster docker", here, there)
 		}
 	}
 	program, err := filepath.Abs(launch.Program)
@@ -210,7 +221,7 @@ func (l *Hosts) Wipe(_ context.Context, node string) error {
 	if err != nil {
 		return fmt.Errorf("wipe %s: %w", node, err)
 	}
-	n.wiped = true
+	n.wiped, n.hasVolumes = true, false
 	return host.EmptyFolder(n.Data)
 }
 
@@ -240,20 +251,19 @@ func (l *Hosts) Start(_ context.Context, node string) error {
 	if err := l.assertions.Keep(node); err != nil {
 		return err
 	}
-	launch, _ := n.launch.Now(n.Node, n.Data, n.wiped)
-	if err := launch.WriteTexts(n.Node, n.Data, n.owner); err != nil {
-		return err
+	launch, err := l.prepareFiles(n)
+	if err != nil {
+		return fmt.Errorf("start %s: %w", node, err)
 	}
 	launch.Env = append([]string{l.assertions.Env(l.assertions.Folder(node))}, launch.Env...)
-	namespace := bridge.Namespace(l.tag, node)
-	n.process, err = l.start(namespace, n, launch)
+	n.process, err = l.start(n, launch)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", node, err)
 	}
 	if n.group == "" {
 		return nil
 	}
-	if err := joinGroup(n.group, namespace, n.process.pid); err != nil {
+	if err := joinGroup(n.group, bridge.Namespace(l.tag, node), n.process.pid); err != nil {
 		return fmt.Errorf("start %s: %w", node, err)
 	}
 	return nil
@@ -288,7 +298,10 @@ func (l *Hosts) Host(node string) (nemesis.Host, bool) {
 	if n == nil || !n.process.runs() {
 		return nemesis.Host{}, false
 	}
-	return nemesis.Host{Node: node, PID: n.process.pid, NetNS: netspace.Path(bridge.Namespace(l.tag, node)), Cgroup: n.group, IP: n.IP, Stop: n.launch.Stop}, true
+	return nemesis.Host{
+		Node: node, PID: n.process.pid, NetNS: netspace.Path(bridge.Namespace(l.tag, node)), Cgroup: n.group,
+		IP: n.IP, Stop: n.launch.Stop, Data: n.wholeDisk(),
+	}, true
 }
 
 // Disk returns a node's lossy file system, or nil if the run has none.
@@ -329,6 +342,7 @@ func (l *Hosts) Close(ctx context.Context) error {
 	_, err := Sweep(ctx, l.tag)
 	for _, n := range l.nodes {
 		err = errors.Join(err, n.process.wait(ctx), l.assertions.Keep(n.Name))
+		n.sandbox.Close()
 	}
 	return errors.Join(thawed, err, l.disks.Close(), os.RemoveAll(l.data))
 }

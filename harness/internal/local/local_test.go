@@ -191,6 +191,7 @@ func TestWhatCannotBeDoneIsRefused(t *testing.T) {
 	l := &Hosts{nodes: map[string]*node{"n1": {Node: host.Node{Name: "n1"}}}}
 	for what, launch := range map[string]host.Launch{
 		"files elsewhere": {Program: os.Args[0], Files: map[string]string{"/etc/node.yaml": "/home/node.yaml"}},
+		"hidden program":  {Program: "/bin/sh", Volumes: []string{"/bin"}},
 		"no program":      {Program: "/does/not/exist"},
 	} {
 		if err := l.Prepare(t.Context(), map[string]host.Launch{"n1": launch}); err == nil || !strings.Contains(err.Error(), "n1") {

@@ -8,13 +8,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"runtime"
 	"syscall"
 
 	"rift/harness/internal/host"
 	"rift/internal/base/sched"
-	"rift/nemesis/netspace"
 	"rift/nemesis/vdso"
 )
 
@@ -26,17 +23,14 @@ type process struct {
 	ended chan struct{} // closed when it has been reaped
 }
 
-// start starts a node's program in its namespace. The kernel kills it if this process dies.
-func (l *Hosts) start(namespace string, n *node, launch host.Launch) (*process, error) {
+// start starts a node's program in its sandbox. The kernel kills it if this process dies.
+func (l *Hosts) start(n *node, launch host.Launch) (*process, error) {
 	output, err := os.OpenFile(host.LogPath(l.dir, n.Name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		return nil, err
 	}
 	defer output.Close()
 	cmd := exec.Command(launch.Program, launch.Args...)
-	// Not the data directory: this process may serve that file system itself, and cannot respond
-	// between fork and exec.
-	cmd.Dir = filepath.Dir(n.Data)
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH")}, launch.Env...)
 	cmd.Stdout, cmd.Stderr = output, output
 	cmd.SysProcAttr = &syscall.SysProcAttr{
@@ -47,15 +41,7 @@ func (l *Hosts) start(namespace string, n *node, launch host.Launch) (*process, 
 	started := make(chan error, 1)
 	go func() {
 		defer close(p.ended)
-		// The kernel sends the parent-death signal when the forking thread exits, so keep this
-		// thread until the child has exited. It stays locked, so that its filter ends with it.
-		runtime.LockOSThread()
-		if disk := l.disks.Of(n.Name); disk != nil {
-			if err := disk.FilterCalls(); err != nil {
-				l.log.Warn("sync, syncfs and posix_fadvise will have no effect", "node", n.Name, "error", err)
-			}
-		}
-		err := netspace.Inside(netspace.Path(namespace), cmd.Start)
+		err := n.sandbox.Do(cmd.Start)
 		started <- err
 		if err == nil {
 			// While a clock fault traces the node, Wait would mistake a stop for an exit.

@@ -28,7 +28,7 @@ type Host struct {
 	Cgroup string
 	IP     netip.Addr // stable across restarts
 	Port   uint16     // for probes: the TCP port for peers, or for clients if it has no peers
-	Data   string     // its data directory, as its process sees it
+	Data   string     // the directory that has all its data, as its process sees it
 	Image  string     // of its container; empty if it has none
 	Stop   string     // the signal for a graceful shutdown, such as SIGINT; empty means SIGTERM
 }
