@@ -24,7 +24,7 @@ type stuckSystem struct {
 	onceSystem
 	positions map[string]string // scripts, by node
 	writable  bool
-	promoted  string // a file with the name of that node
+	promoted  string // the name of that node, as its script has written it
 	recovery  time.Duration
 	forms     int
 }
@@ -35,7 +35,12 @@ func (s *stuckSystem) Launch(n Node, _ []Node, _ history.Test) (Launch, error) {
 
 func (s *stuckSystem) Form(ctx context.Context, all []Node) error {
 	s.forms++
-	if _, err := os.Stat(s.promoted); err != nil && s.forms > 1 {
+	s.promoted = ""
+	for _, n := range all {
+		name, _ := os.ReadFile(filepath.Join(n.Data, "promoted")) // only that node has the file
+		s.promoted += string(name)
+	}
+	if s.promoted == "" && s.forms > 1 {
 		return errors.New("no majority")
 	}
 	return s.onceSystem.Form(ctx, all)
@@ -46,7 +51,7 @@ func (s *stuckSystem) OperatorAfter() time.Duration                    { return 
 func (s *stuckSystem) Writable(context.Context, []Node) bool           { return s.writable }
 
 func (s *stuckSystem) OperatorScripts(n Node, _ []Node, _ history.Test) (position, promote string, err error) {
-	return s.positions[n.Name], "echo " + n.Name + " >" + s.promoted, nil
+	return s.positions[n.Name], "echo " + n.Name + " >" + filepath.Join(n.Data, "promoted"), nil
 }
 
 func TestTheOperatorPromotesTheMostAdvancedNode(t *testing.T) {
@@ -66,7 +71,7 @@ func TestTheOperatorPromotesTheMostAdvancedNode(t *testing.T) {
 			hosts, o := newHosts(t, "local")
 			n3 := strings.ReplaceAll(tc.n3, "ASKED", filepath.Join(o.Dir, "asked"))
 			s := &stuckSystem{
-				onceSystem: onceSystem{program: hosttest.Echo(t)}, writable: tc.writable, promoted: filepath.Join(o.Dir, "promoted"),
+				onceSystem: onceSystem{program: hosttest.Echo(t)}, writable: tc.writable,
 				positions: map[string]string{"n1": "echo 9", "n2": "echo reading; echo 10", "n3": n3}, recovery: time.Second,
 			}
 			const length = history.Duration(400 * time.Millisecond)
@@ -94,8 +99,8 @@ func TestTheOperatorPromotesTheMostAdvancedNode(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if promoted, _ := os.ReadFile(s.promoted); string(promoted) != tc.promoted {
-				t.Errorf("promoted %q, want %q", promoted, tc.promoted)
+			if s.promoted != tc.promoted {
+				t.Errorf("promoted %q, want %q", s.promoted, tc.promoted)
 			}
 			steppedIn := slices.ContainsFunc(run.Phases, func(p history.Phase) bool { return p.Name == history.OperatorPhase })
 			r := checker.Recovery{Phases: run.Phases}.Check(t.Context(), nil)
