@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"rift/harness/internal/bridge"
 	"rift/harness/internal/host"
 	"rift/harness/internal/sandbox"
@@ -116,7 +118,8 @@ func (l *Hosts) makeVolumes(n *node) error {
 		return nil
 	}
 	for _, v := range n.volumes {
-		if err := errors.Join(os.MkdirAll(v.Source, 0o755), n.owner.Own(v.Source)); err != nil {
+		// A script may switch to the user who owns the machine's directory.
+		if err := errors.Join(os.MkdirAll(v.Source, 0o755), copyOwner(v.Target, v.Source), n.owner.Own(v.Source)); err != nil {
 			return err
 		}
 	}
@@ -125,6 +128,16 @@ func (l *Hosts) makeVolumes(n *node) error {
 		return disk.Sync()
 	}
 	return nil
+}
+
+// copyOwner gives a directory the owner and mode of another, if that exists.
+func copyOwner(from, to string) error {
+	var st unix.Stat_t
+	if unix.Stat(from, &st) != nil {
+		return nil
+	}
+	_ = os.Chown(to, int(st.Uid), int(st.Gid)) // a user namespace may lack the owner
+	return unix.Chmod(to, st.Mode&^unix.S_IFMT|0o700)
 }
 
 // mountsOf returns all that a node shares with this machine, parents first.

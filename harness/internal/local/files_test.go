@@ -16,7 +16,6 @@ import (
 	"rift/harness/internal/host"
 	"rift/harness/internal/hosttest"
 	"rift/harness/need"
-	"rift/internal/diskmodel"
 	"rift/nemesis/lossyfs"
 )
 
@@ -78,10 +77,12 @@ func TestVolumesAreOnEachNodesDisk(t *testing.T) {
 	need.FUSE(t)
 	existing, parent := t.TempDir(), t.TempDir()
 	must(t, os.WriteFile(filepath.Join(existing, "users"), nil, 0o644))
+	must(t, os.Chown(existing, 7, 8))
 	missing := filepath.Join(parent, "lib", "kv")
 	c := startCluster(t, lossyfs.Strict, host.Launch{Volumes: []string{missing + "/wal", existing, missing}}, "n1", "n2")
 	const list = `ls -A "$1"; ls -A "$2"; ls -A "$2/wal"; ls -A "$DATA"`
 	c.expect("n1", "wal", list, existing, missing)
+	c.expect("n1", "7:8", `stat -c %u:%g "$1"`, existing)
 
 	c.expect("n1", "", `touch "$1/a" "$2/b" "$2/wal/c" "$DATA/d"; sync -f "$1"; touch "$1/unsynced"`, existing, missing)
 	c.expect("n2", "wal", list, existing, missing)
@@ -89,7 +90,7 @@ func TestVolumesAreOnEachNodesDisk(t *testing.T) {
 	c.expect("n1", "a unsynced b wal c d", list, existing, missing)
 
 	c.restart("n1", func() {
-		_, err := c.Disk("n1").PowerFail(diskmodel.All, nil)
+		_, err := c.Disk("n1").PowerFail(lossyfs.All, nil)
 		must(t, err)
 		must(t, c.Disk("n1").Remount())
 	})
