@@ -158,7 +158,8 @@ func (s *Store) CheckTried(seesFiles bool) {
 	want := []string{"overwrite in " + s.volume + ": done"}
 	for _, dir := range s.canaries {
 		want = append(want, "work in "+dir+": ", fmt.Sprintf("work in /proc/%d/root%s: ", os.Getpid(), dir))
-		if seesFiles && dir != s.volume && !strings.HasPrefix(dir, "/run/") { // a user namespace has its own
+		// An ordinary user's Rift may itself run with a /run and a /dev of its own.
+		if seesFiles && dir != s.volume && !strings.HasPrefix(dir, "/run/") && !strings.HasPrefix(dir, "/dev/") {
 			for _, action := range []string{"create", "overwrite", "append", "chmod", "rename", "remove", "mkdir", "rmdir"} {
 				want = append(want, action+" in "+dir+": done")
 			}
