@@ -61,7 +61,7 @@ func TestNodesInContainersNeedDocker(t *testing.T) {
 	s, _ := read(t, imageFile)
 	for _, cluster := range []string{"docker", "local"} {
 		err := s.Provide(t.Context(), cluster, t.Output())
-		if err == nil || !strings.Contains(err.Error(), "run in containers (kv:1): Docker does not respond") {
+		if err == nil || !strings.Contains(err.Error(), "run in containers (kv:1): cannot use the Docker engine that DOCKER_HOST names") {
 			t.Errorf("on a cluster of kind %s: %v", cluster, err)
 		}
 	}

@@ -67,7 +67,7 @@ func TestWhereNodesCanRunNowhereTheTestIsSimulated(t *testing.T) {
 }
 
 func TestWhereNodesCanRunNowhereAClusterThatIsAskedForIsNotSimulated(t *testing.T) {
-	for cluster, advice := range map[string]string{"docker": "systemctl start docker", "local": "allow user namespaces"} {
+	for cluster, advice := range map[string]string{"docker": "start that engine", "local": "allow user namespaces"} {
 		said, exit, runs := runNowhere(t, "--cluster", cluster)
 		if exit != e2e.ExitFailed || len(runs) > 0 || !strings.Contains(said, "--cluster "+cluster+": ") || !strings.Contains(said, advice) {
 			t.Errorf("%s: exit code %d, runs %q:\n%s", cluster, exit, runs, said)

@@ -45,7 +45,7 @@ func (r Runner) chooseHosts(ctx context.Context, o harness.HostsOptions) (harnes
 	case "docker":
 		docker, err := harness.NewDocker(ctx, o)
 		if errors.Is(err, harness.ErrNamedEngine) {
-			return nil, fmt.Errorf("--cluster docker: %w", err)
+			return nil, fmt.Errorf("--cluster docker: %w; start that engine, or select another with DOCKER_HOST or `docker context use`", err)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("--cluster docker: %w; %s", err, StartDocker)
