@@ -49,7 +49,8 @@ func (l Launch) Readdressed() Launch {
 	return l
 }
 
-// Empty reports whether a node's directory holds no files other than l.Texts. data is its host path.
+// Empty reports whether a node's directory holds no files other than l.Texts. data is the
+// directory's host path.
 func (l Launch) Empty(dir, data string) bool {
 	return nil == filepath.WalkDir(data, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {

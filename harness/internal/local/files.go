@@ -66,8 +66,8 @@ func (n *node) wholeDisk() string {
 func (l *Hosts) makeSandbox(n *node) (err error) {
 	spec := sandbox.Spec{
 		Network: netspace.Path(bridge.Namespace(l.tag, n.Name)),
-		// Not the data directory: this process may serve that file system itself, and cannot respond
-		// between fork and exec.
+		// Not the data directory: this process may serve that file system itself, and cannot
+		// respond between fork and exec.
 		Dir: l.data, Writable: []string{filepath.Dir(n.launch.Program)},
 	}
 	if project, err := os.Getwd(); err == nil {

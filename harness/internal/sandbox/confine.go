@@ -20,7 +20,7 @@ var withheld = []uintptr{
 	unix.CAP_LINUX_IMMUTABLE, // a file that Rift could not remove
 }
 
-// confine restricts the processes that the calling thread starts. The thread keeps its capabilities.
+// confine restricts the processes that the calling thread starts from now on.
 func confine() error {
 	if err := unix.Unshare(unix.CLONE_NEWIPC); err != nil {
 		return fmt.Errorf("create an IPC namespace: %w", err)
@@ -52,7 +52,8 @@ func withholdCapabilities() error {
 
 // enterLandlock puts the calling thread into a Landlock domain that allows all access to files. No
 // process in a domain can follow the links in /proc/PID of a process outside it. Without Landlock,
-// it can follow those of processes that have its user and no more capabilities, such as other nodes.
+// it can follow those of processes that have its user and no more capabilities, such as other
+// nodes.
 func enterLandlock() error {
 	// A domain must handle some access, and always handles this one, which Linux 5.19 can allow.
 	const access = unix.LANDLOCK_ACCESS_FS_REFER

@@ -25,7 +25,7 @@ import (
 //
 //   - An overlay sends all changes to memory. This is the usual way.
 //   - A directory in memory has a mount or a link for each of the real one's entries. This serves
-//     where overlayfs refuses a directory. In a user namespace, it refuses any with mounts below it.
+//     where overlayfs refuses a directory. In a user namespace, it refuses any that has submounts.
 //   - A read-only bind mount serves for the rest.
 //
 // None of the machine's sockets accepts a connection through the first two. So a store's tools
@@ -42,7 +42,7 @@ var temporary = []string{"/tmp", "/var/tmp", "/run", "/dev/shm"}
 // special lists the directories that a mirror of / leaves out.
 var special = []string{"/proc", "/sys", "/dev"}
 
-// omitted lists the types of the mounts that a mirror leaves out: namespaces, and other nodes' disks.
+// omitted lists the types of mount that a mirror leaves out: namespaces, and other nodes' disks.
 var omitted = []string{"nsfs", "fuse.lossyfs"}
 
 // remote has the prefixes of the types of file systems whose server may never respond. Mounting an

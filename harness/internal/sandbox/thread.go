@@ -33,7 +33,7 @@ func (t *thread) serve(taken func()) {
 	runtime.LockOSThread() // the thread ends with this goroutine
 	taken()
 	if unix.Gettid() == unix.Getpid() {
-		// The main thread cannot end, and /proc/self describes it. Occupy it until another is taken.
+		// The main thread cannot end, and /proc/self describes it. Hold it until another is taken.
 		other := make(chan struct{})
 		go t.serve(func() { close(other) })
 		<-other
