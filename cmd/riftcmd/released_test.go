@@ -80,7 +80,7 @@ func TestReleasedRuns(t *testing.T) {
 }
 
 // TestReleasedSoaks checks each run in the soaks of released versions, summarizes the soaks, and
-// resumes them. They are complete, but one that has recorded its build starts again with ours.
+// resumes them. They are complete, but one that has recorded another build than ours starts again.
 func TestReleasedSoaks(t *testing.T) {
 	for _, archive := range need.Released(t, "soak.tar.gz") {
 		store := need.Unpack(t, archive)
@@ -98,9 +98,19 @@ func TestReleasedSoaks(t *testing.T) {
 		e2e.ExpectIn(t, store, e2e.ExitValid, want, "report", "soak")
 		resume := []string{"soak", "--resume", "--name", "soak", "--store", "."}
 		if record.Build.Digest != "" {
-			resume, want = append(resume, "--runs", "1"), "the soak starts again"
+			resume = append(resume, "--runs", "1")
 		}
-		e2e.ExpectIn(t, store, e2e.ExitValid, want, resume...)
+		out := e2e.ExpectIn(t, store, e2e.ExitValid, "", resume...)
+		resumed, err := reports.ReadSoak(filepath.Join(store, "soak"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if record.Build.Digest != "" && resumed.Build.Digest != record.Build.Digest {
+			want = "the soak starts again"
+		}
+		if !strings.Contains(out, want) {
+			t.Errorf("resuming %s: no %q in\n%s", archive, want, out)
+		}
 	}
 }
 
@@ -206,7 +216,7 @@ func TestReleasedRegressions(t *testing.T) {
 	}
 }
 
-// TestReleasedAPI compiles programs that use every Go name that a released version exported.
+// TestReleasedAPI compiles programs that use the Go names of released versions.
 func TestReleasedAPI(t *testing.T) {
 	need.Full(t)
 	args := append([]string{"list", "-export"}, built.GoFlags(t)...) // compiles without linking
