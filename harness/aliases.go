@@ -90,7 +90,8 @@ type Hosts = host.Hosts
 //	Disk DiskOptions  // the disk for those directories
 //	Log  *slog.Logger // required
 //
-// Leave the field Network nil; only hosts that span machines set it.
+// Leave the field Network nil; only hosts that span machines set it. Rift's commands set the field
+// Secrets, which masks what the hosts write to Dir.
 type HostsOptions = host.Options
 
 // DiskOptions selects the disk for the nodes' data. The zero value is the host's own disk.

@@ -3,7 +3,6 @@ package harness
 import (
 	"context"
 	"net/netip"
-	"path/filepath"
 	"time"
 
 	"rift/harness/history"
@@ -28,5 +27,5 @@ func (r *run) saveStorage(ctx context.Context) error {
 	}
 	ctx, cancel := sched.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
-	return history.WriteJSON(filepath.Join(r.Dir, history.StorageFile), r.faults.Storage(ctx))
+	return r.save(history.StorageFile, r.faults.Storage(ctx))
 }

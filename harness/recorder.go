@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"rift/harness/history"
+	"rift/internal/base/secret"
 	"rift/internal/history/replication"
 )
 
@@ -49,7 +50,7 @@ type Recorder struct {
 // NewRecorder creates the record files in a run directory. They must not exist yet. now returns the
 // time since the start of the run; if it is nil, the run starts now.
 func NewRecorder(dir string, now func() time.Duration) (*Recorder, error) {
-	return newRecorder(dir, now, nil)
+	return newRecorder(dir, now, nil, nil)
 }
 
 // A directAppender is a Hosts on which it is cheapest to write each record at once.
@@ -57,8 +58,9 @@ type directAppender interface {
 	Append(f *os.File, record []byte) error
 }
 
-// newRecorder is like NewRecorder. It collects records in memory only if direct is nil.
-func newRecorder(dir string, now func() time.Duration, direct directAppender) (*Recorder, error) {
+// newRecorder is like NewRecorder. It collects records in memory only if direct is nil, and
+// masks their secrets as it writes them.
+func newRecorder(dir string, now func() time.Duration, direct directAppender, secrets *secret.Redactor) (*Recorder, error) {
 	if now == nil {
 		start := time.Now()
 		now = func() time.Duration { return time.Since(start) }
@@ -75,7 +77,7 @@ func newRecorder(dir string, now func() time.Duration, direct directAppender) (*
 		if err != nil {
 			return nil, fmt.Errorf("open the run's files: %w", err)
 		}
-		*to = &appender{file: f, direct: direct}
+		*to = &appender{file: f, direct: direct, secrets: secrets}
 	}
 	if direct == nil {
 		go r.flush()
@@ -220,14 +222,15 @@ type appender struct {
 	spare   []byte
 	failed  error
 
-	io     sync.Mutex // serialises flushes
-	file   *os.File
-	direct directAppender // if not nil, it gets each line at once instead
+	io      sync.Mutex // serialises flushes
+	file    *os.File
+	direct  directAppender // if not nil, it gets each line at once instead
+	secrets *secret.Redactor
 }
 
 func (a *appender) write(line []byte) {
 	if a.direct != nil {
-		if err := a.direct.Append(a.file, line); err != nil {
+		if err := a.direct.Append(a.file, a.secrets.Content(a.file.Name(), line)); err != nil {
 			a.fail(err)
 		}
 		return
@@ -254,7 +257,7 @@ func (a *appender) flush() {
 	a.pending = a.spare[:0]
 	a.mu.Unlock()
 	if len(out) > 0 {
-		if _, err := a.file.Write(out); err != nil {
+		if _, err := a.file.Write(a.secrets.Content(a.file.Name(), out)); err != nil {
 			a.fail(err)
 		}
 	}

@@ -60,7 +60,7 @@ func (r *run) restore(ctx context.Context, b backup) (state json.RawMessage, err
 	defer cancel()
 	c, base := r.cluster, filepath.Join(r.Dir, history.BackupsDir, strconv.Itoa(b.number))
 	c.endExits()
-	if err := cmp.Or(os.MkdirAll(filepath.Dir(base), 0o755), os.WriteFile(base+".backup", b.data, 0o644), c.killAll(ctx)); err != nil {
+	if err := cmp.Or(os.MkdirAll(filepath.Dir(base), 0o755), os.WriteFile(base+".backup", r.Secrets.Content(base, b.data), 0o644), c.killAll(ctx)); err != nil {
 		return nil, err
 	}
 	logged := make(map[string]int64)

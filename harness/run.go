@@ -22,7 +22,9 @@ import (
 	"rift/harness/internal/sparetime"
 	"rift/internal/base/cli/interrupt"
 	"rift/internal/base/sched"
+	"rift/internal/base/secret"
 	"rift/internal/history/exchange"
+	"rift/internal/history/masked"
 	"rift/nemesis"
 )
 
@@ -50,6 +52,8 @@ type Spec struct {
 	Updates Updates
 	// LoadFirst means that Updates.Load is called before the set-up, which then can have faults.
 	LoadFirst bool
+	// Secrets masks what the run writes to Dir. It may be nil.
+	Secrets *secret.Redactor
 }
 
 // Status is the progress of a run.
@@ -77,7 +81,8 @@ type run struct {
 	backups   backups
 	sample    *keySample // nil on real nodes
 	scripts   []script.Script
-	recovered bool // the system served again after the faults
+	scratch   string // see scratchDir; empty until a script needs it
+	recovered bool   // the system served again after the faults
 
 	oomKills  uint64            // on this machine, before the run
 	restarted []history.Restart // nodes that had exited by themselves, and were started again
@@ -101,13 +106,15 @@ var ErrInterrupted = errors.New("the run was interrupted")
 // misbehaves is not an error.
 func Run(ctx context.Context, s Spec) (err error) {
 	defer interrupt.Allow(ctx, interrupt.CleanupTime)()
+	ctx = secret.NewContext(ctx, s.Secrets)
 	direct, _ := s.Hosts.(directAppender)
-	record, err := newRecorder(s.Dir, sched.Stopwatch(ctx), direct)
+	record, err := newRecorder(s.Dir, sched.Stopwatch(ctx), direct, s.Secrets)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, record.Close()) }()
 	r := newRun(s, record)
+	defer func() { err = errors.Join(err, os.RemoveAll(r.scratch)) }()
 	if r.cluster.virtual() {
 		ctx = sparetime.Virtual(ctx)
 	}
@@ -269,7 +276,12 @@ func (r *run) describe() {
 }
 
 func (r *run) saveTest() error {
-	return history.WriteJSON(filepath.Join(r.Dir, history.TestFile), r.Test)
+	return history.WriteJSON(filepath.Join(r.Dir, history.TestFile), masked.Test(r.Test, r.Secrets))
+}
+
+// save writes a file of JSON to the run directory.
+func (r *run) save(name string, v any) error {
+	return masked.WriteJSON(filepath.Join(r.Dir, name), v, r.Secrets)
 }
 
 // able returns an error if the running cluster does not support some faults. Those of a simulation

@@ -9,12 +9,14 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/cli/interrupt"
+	"rift/internal/base/secret"
 	"rift/nemesis"
 )
 
 // Scratch starts a cluster, calls use, and tears the cluster down. It records nothing.
 func Scratch(ctx context.Context, s Spec, use func(c *Cluster) error) (err error) {
 	defer interrupt.Allow(ctx, interrupt.CleanupTime)()
+	ctx = secret.NewContext(ctx, s.Secrets)
 	s.System = systemFor(s.System, s.Test)
 	s.Test.Roles, s.Test.Groups = RolesOf(s.System, s.Test), GroupsOf(s.System, s.Test)
 	c := &Cluster{hosts: s.Hosts, system: s.System, test: s.Test, tag: s.Tag, dir: s.Dir, log: s.Log}

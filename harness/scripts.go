@@ -11,6 +11,7 @@ import (
 	"rift/harness/internal/host"
 	"rift/harness/internal/script"
 	"rift/internal/base/sched"
+	"rift/internal/base/scratch"
 )
 
 // setUpScripts gets the system's scripts, if it has any, and sets them up.
@@ -24,7 +25,7 @@ func (r *run) setUpScripts(ctx context.Context) error {
 		nodes[i].From = r.Hosts.Gateway()
 	}
 	r.scripts = source.Scripts(script.Run{
-		Executor: r.cluster, Test: &r.Test, Dir: r.Dir, Nodes: nodes, Now: r.record.Now,
+		Executor: r.cluster, Test: &r.Test, Dir: r.Dir, Nodes: nodes, Now: r.record.Now, Scratch: r.scratchDir,
 		NewProcess: func() int { return int(r.driver.nextProcess.Add(1) - 1) },
 		Record:     r.recordForScript, History: r.historySoFar,
 		Observe:     func(o history.Observation) { r.record.checks.record(o) },
@@ -39,6 +40,14 @@ func (r *run) setUpScripts(ctx context.Context) error {
 		}
 	}
 	return r.cluster.syncDisks() // a power failure must not undo what they have prepared
+}
+
+// scratchDir returns the scripts' directory for files that may have secrets.
+func (r *run) scratchDir() (_ string, err error) {
+	if r.scratch == "" {
+		r.scratch, err = scratch.Dir()
+	}
+	return r.scratch, err
 }
 
 // startScripts starts the scripts' work in the main phase. The caller must call stop at its end.

@@ -102,7 +102,7 @@ func (r *run) savePoints() error {
 	if len(points) == 0 {
 		return nil
 	}
-	return history.WriteJSON(filepath.Join(r.Dir, history.PointsFile), points)
+	return r.save(history.PointsFile, points)
 }
 
 // saveRequests stops watching the requests between nodes, and writes those that were seen.
@@ -111,7 +111,7 @@ func (r *run) saveRequests() error {
 	if len(requests) == 0 {
 		return nil
 	}
-	return history.WriteJSON(filepath.Join(r.Dir, history.RequestsFile), requests)
+	return r.save(history.RequestsFile, requests)
 }
 
 // saveNarrowed writes which faults of the test's plan have hit less than their targets.
@@ -120,7 +120,7 @@ func (r *run) saveNarrowed() error {
 	if len(narrowed) == 0 || r.Test.Plan == "" {
 		return nil
 	}
-	return history.WriteJSON(filepath.Join(r.Dir, history.NarrowedFile), narrowed)
+	return r.save(history.NarrowedFile, narrowed)
 }
 
 // splitAtStart returns the faults of the first start, and those of the main phase.

@@ -113,17 +113,17 @@ func TestSecretOptionsReachAChildProcessByItsEnvironment(t *testing.T) {
 	s, nodes := read(t, imageFile+"options: {token: ''}\n")
 	t.Setenv("RIFT_SECRET_SET_TOKEN", "")
 	placeholder := history.Test{Options: map[string]string{"token": "{secret:SET_TOKEN}"}}
-	if _, err := s.TakeSecrets(&placeholder); err == nil || !strings.Contains(err.Error(), "$RIFT_SECRET_SET_TOKEN") {
+	if _, err := s.TakeSecrets(&placeholder, nil); err == nil || !strings.Contains(err.Error(), "$RIFT_SECRET_SET_TOKEN") {
 		t.Errorf("without the variable: %v", err)
 	}
 	test := history.Test{Nodes: 3, Options: map[string]string{"token": "hush"}}
 	if got := s.Secrets(test); !slices.Equal(got, []string{"hush"}) {
 		t.Errorf("secrets: %q", got)
 	}
-	if err := s.ExportSecrets(test.Options); err != nil || test.Options["token"] == "hush" {
+	if err := s.ExportSecrets(test.Options, nil); err != nil || test.Options["token"] == "hush" {
 		t.Fatalf("exported as %v, %v", test.Options, err)
 	}
-	if _, err := s.TakeSecrets(&test); err != nil || len(test.Options) > 0 {
+	if _, err := s.TakeSecrets(&test, nil); err != nil || len(test.Options) > 0 {
 		t.Fatalf("the test keeps %v, %v", test.Options, err)
 	}
 	if l, err := s.Launch(nodes[0], nodes, test); err != nil || !slices.Contains(l.Env, "TOKEN=hush") || !slices.Contains(s.Secrets(test), "hush") {

@@ -147,6 +147,9 @@ func (s *System) Bugs() []harness.Bug { return nil }
 func (s *System) Options() []history.Option {
 	var options []history.Option
 	for _, o := range s.file.Options {
+		if slices.Contains(s.file.Given.Values(), strings.TrimSpace(o.Default)) { // it is not the file's to show
+			o.Default = ""
+		}
 		options = append(options, history.Option{Name: o.Name, Usual: o.Default, Allowed: o.Allowed, Doc: o.Doc})
 	}
 	return options

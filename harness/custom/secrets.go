@@ -27,13 +27,14 @@ func (s *System) Secrets(t history.Test) []string {
 
 // TakeSecrets moves secret options out of t, which is stored as is, and makes them the system
 // file's defaults. It returns all options for display, with placeholders for secrets. An option
-// given as a placeholder takes its value from the environment.
-func (s *System) TakeSecrets(t *history.Test) (shown map[string]string, err error) {
+// given as a placeholder takes its value from the environment. An option is also secret if it has one
+// of the known secrets.
+func (s *System) TakeSecrets(t *history.Test, known secret.Set) (shown map[string]string, err error) {
 	shown, t.Options = maps.Clone(t.Options), maps.Clone(t.Options)
 	f := s.file
 	f.Options, f.Given = slices.Clone(f.Options), slices.Clone(f.Given)
 	for i, o := range f.Options {
-		if !s.isSecret(o, t.Options[o.Name]) {
+		if !s.isSecret(o, t.Options[o.Name], known) {
 			continue
 		}
 		value, err := secretOption(o.Name, t.Options[o.Name])
@@ -53,9 +54,9 @@ func (s *System) TakeSecrets(t *history.Test) (shown map[string]string, err erro
 
 // ExportSecrets replaces secret options with placeholders and exports their values to the
 // environment, where TakeSecrets finds them in child processes.
-func (s *System) ExportSecrets(options map[string]string) error {
+func (s *System) ExportSecrets(options map[string]string, known secret.Set) error {
 	for _, o := range s.file.Options {
-		if !s.isSecret(o, options[o.Name]) {
+		if !s.isSecret(o, options[o.Name], known) {
 			continue
 		}
 		value, err := secretOption(o.Name, options[o.Name])
@@ -72,9 +73,9 @@ func (s *System) ExportSecrets(options map[string]string) error {
 }
 
 // isSecret reports whether the value of an option is a secret, or has one of those of the system
-// file or the environment.
-func (s *System) isSecret(o systemfile.Option, value string) bool {
-	return o.IsSecret(value) || value != "" && len(o.Allowed) == 0 && slices.Concat(s.file.Secrets(), secret.InEnvironment().Known).In(value)
+// file or the known ones.
+func (s *System) isSecret(o systemfile.Option, value string, known secret.Set) bool {
+	return o.IsSecret(value) || value != "" && len(o.Allowed) == 0 && slices.Concat(s.file.Secrets(), known).In(value)
 }
 
 // secretOption returns the value of an option that may be given as a placeholder.

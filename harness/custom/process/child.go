@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"rift/internal/base/sched"
+	"rift/internal/base/secret"
 )
 
 const (
@@ -30,13 +31,14 @@ const (
 
 // launch describes how to start a process.
 type launch struct {
-	path  string
-	args  []string // with the program's name
-	dir   string
-	env   []string
-	log   string // file for its standard error
-	guard *guard
-	image string // the directory that becomes its root; may be empty
+	path    string
+	args    []string // with the program's name
+	dir     string
+	env     []string
+	log     string           // file for its standard error
+	secrets *secret.Redactor // masks that file
+	guard   *guard
+	image   string // the directory that becomes its root; may be empty
 }
 
 // child is one process of the client program. It is not safe for concurrent use.
@@ -50,7 +52,8 @@ type child struct {
 	raw    syscall.RawConn
 	lines  *bufio.Reader
 	log    string
-	logged int64 // length of the log when it was started
+	stderr *secret.Output // leads to the log
+	logged int64          // length of the log when it was started
 
 	started     time.Time
 	asked       bool          // whether it has read an operation
@@ -79,13 +82,13 @@ var threads = sync.OnceValue(func() chan<- func() {
 
 // start starts a process in its own group. It is killed when this program exits.
 func (l launch) start() (*child, error) {
-	stderr, err := os.OpenFile(l.log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	stderr, err := l.secrets.Output(l.log)
 	if err != nil {
 		return nil, err
 	}
-	defer stderr.Close()
-	c := &child{guard: l.guard, started: time.Now(), interrupted: make(chan struct{}, 1), ended: make(chan struct{}), log: l.log}
-	if about, err := stderr.Stat(); err == nil {
+	defer stderr.File.Close()
+	c := &child{guard: l.guard, started: time.Now(), interrupted: make(chan struct{}, 1), ended: make(chan struct{}), log: l.log, stderr: stderr}
+	if about, err := os.Stat(l.log); err == nil {
 		c.logged = about.Size()
 	}
 	from, in, err := os.Pipe()
@@ -103,7 +106,7 @@ func (l launch) start() (*child, error) {
 	c.out, c.lines = out, bufio.NewReader(out)
 	c.cmd = &exec.Cmd{
 		Path: l.path, Args: l.args, Dir: l.dir, Env: l.env,
-		Stdin: from, Stdout: to, Stderr: stderr, SysProcAttr: attributes(),
+		Stdin: from, Stdout: to, Stderr: stderr.File, SysProcAttr: attributes(),
 	}
 	if c.raw, err = out.SyscallConn(); err == nil && l.image != "" {
 		err = enterImage(c.cmd, l.image)
@@ -132,6 +135,7 @@ func (c *child) await() {
 	c.reaped = true
 	c.mu.Unlock()
 	_ = c.cmd.Wait() // the status is in ProcessState
+	c.stderr.Drain()
 	close(c.ended)
 	// Buffered output can still be read. Do not wait for more, even if a descendant has left the
 	// group and still holds the pipe.

@@ -22,6 +22,7 @@ import (
 	"rift/harness/internal/ops"
 	"rift/harness/internal/shims"
 	"rift/internal/base/lists"
+	"rift/internal/base/secret"
 	"rift/internal/systemfile"
 )
 
@@ -178,7 +179,7 @@ func (d *Driver) environment(all []harness.Node, t history.Test) []string {
 func (d *Driver) address(n harness.Node) string { return fmt.Sprintf("%s:%d", n.IP, d.port) }
 
 // pool returns the processes for a node.
-func (d *Driver) pool(n harness.Node) (*pool, error) {
+func (d *Driver) pool(ctx context.Context, n harness.Node) (*pool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.pools == nil {
@@ -194,7 +195,7 @@ func (d *Driver) pool(n harness.Node) (*pool, error) {
 			path: d.path, args: args, dir: filepath.Dir(d.file.Path),
 			env:   append(slices.Clip(d.env), "NODE="+n.Name, "ADDRESS="+d.address(n)),
 			log:   filepath.Join(d.dir, n.Name+".log"),
-			guard: d.guard, image: d.Image.Dir,
+			guard: d.guard, image: d.Image.Dir, secrets: secret.FromContext(ctx),
 		}}
 		d.pools[n.Name] = p
 		go p.fill()
@@ -203,8 +204,8 @@ func (d *Driver) pool(n harness.Node) (*pool, error) {
 }
 
 // Open returns a client, which gets its process on first use.
-func (d *Driver) Open(_ context.Context, n harness.Node, _ history.Test) (harness.Client, error) {
-	p, err := d.pool(n)
+func (d *Driver) Open(ctx context.Context, n harness.Node, _ history.Test) (harness.Client, error) {
+	p, err := d.pool(ctx, n)
 	if err != nil {
 		return nil, err
 	}
@@ -215,7 +216,7 @@ func (d *Driver) Open(_ context.Context, n harness.Node, _ history.Test) (harnes
 // fails if the program does not follow the protocol.
 func (d *Driver) Prepare(ctx context.Context, all []harness.Node, t history.Test) error {
 	for _, n := range all {
-		p, err := d.pool(n)
+		p, err := d.pool(ctx, n)
 		if err != nil {
 			return err
 		}

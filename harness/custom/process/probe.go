@@ -25,7 +25,7 @@ type prober struct {
 // ready. Probes that follow each other closely share a process, since starting one costs as much as
 // hundreds of operations.
 func (d *Driver) Probe(ctx context.Context, n harness.Node, op history.Op) (json.RawMessage, error) {
-	p, err := d.pool(n)
+	p, err := d.pool(ctx, n)
 	if err != nil {
 		return nil, err
 	}

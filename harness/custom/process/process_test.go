@@ -133,7 +133,7 @@ func TestBanner(t *testing.T) {
 	d, end := driverOf(t, t.TempDir(), `echo "$$ connecting" | cut -d' ' -f2; while read -r op; do echo '{"type":"ok"}'; done`)
 	client, _ := d.Open(t.Context(), node, history.Test{})
 	defer client.Close()
-	for p, _ := d.pool(node); ; time.Sleep(time.Millisecond) {
+	for p, _ := d.pool(t.Context(), node); ; time.Sleep(time.Millisecond) {
 		p.mu.Lock()
 		spoken := len(p.ready) > 0 && unread(p.ready[0].raw) > 0
 		p.mu.Unlock()
@@ -340,7 +340,7 @@ func TestTheSimulationStartsNoSpareProcesses(t *testing.T) {
 	for cluster, want := range map[string]int{"local": 4 + spare, history.Simulated: 1} {
 		d, end := driverOf(t, t.TempDir(), "cat")
 		d.stock = stockFor(history.Test{Nodes: 1, Concurrency: 4, Cluster: cluster}, 1)
-		p, err := d.pool(node)
+		p, err := d.pool(t.Context(), node)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -29,7 +29,7 @@ func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error)
 	if !d.has(view) {
 		return history.View{}, errors.ErrUnsupported
 	}
-	v, err := d.viewer(n)
+	v, err := d.viewer(ctx, n)
 	if err != nil {
 		return history.View{}, err
 	}
@@ -46,8 +46,8 @@ func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error)
 	return seen, nil
 }
 
-func (d *Driver) viewer(n harness.Node) (*viewer, error) {
-	p, err := d.pool(n)
+func (d *Driver) viewer(ctx context.Context, n harness.Node) (*viewer, error) {
+	p, err := d.pool(ctx, n)
 	if err != nil {
 		return nil, err
 	}

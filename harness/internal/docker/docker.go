@@ -22,6 +22,7 @@ import (
 	"rift/harness/internal/bridge"
 	"rift/harness/internal/host"
 	"rift/internal/base/remote/sidecar"
+	"rift/internal/base/secret"
 	"rift/nemesis"
 	"rift/nemesis/cgroup"
 	"rift/nemesis/lossyfs"
@@ -39,11 +40,12 @@ const (
 type Hosts struct {
 	host.Exits
 
-	tag    string
-	dir    string // the run directory, for the nodes' logs
-	data   string // base of the nodes' data directories
-	log    *slog.Logger
-	engine *dockerclient.Client
+	tag     string
+	dir     string           // the run directory, for the nodes' logs
+	secrets *secret.Redactor // masks those logs
+	data    string           // base of the nodes' data directories
+	log     *slog.Logger
+	engine  *dockerclient.Client
 
 	disks      *host.Disks
 	assertions host.Assertions
@@ -107,7 +109,7 @@ func New(ctx context.Context, o host.Options) (*Hosts, error) {
 func On(engine *dockerclient.Client, o host.Options) *Hosts {
 	tclog.SetDefault(debugLogger{o.Log})
 	return &Hosts{
-		tag: o.Tag, dir: o.Dir, data: o.Data, log: o.Log, engine: engine, disks: host.NewDisks(o), assertions: host.Assertions{Options: o},
+		tag: o.Tag, dir: o.Dir, secrets: o.Secrets, data: o.Data, log: o.Log, engine: engine, disks: host.NewDisks(o), assertions: host.Assertions{Options: o},
 		shared: o.Network, digests: make(map[string]string), built: make(map[string]builtImage), nodes: make(map[string]*node),
 		readers: make(map[string]string), archives: make(map[string][]byte),
 		common: make(map[string]bool), prepared: make(map[string]bool), done: make(map[string]bool),

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"time"
 
 	"github.com/docker/docker/api/types"
@@ -30,28 +29,32 @@ type logFollower struct {
 // nothing is lost if it exits at once. It attaches to the container, since some logging drivers
 // keep no readable log.
 func (d *Hosts) followLog(ctx context.Context, id, path string) (*logFollower, error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	// The engine interleaves the two streams at any byte, so each is masked by itself.
+	stdout, err := d.secrets.Append(path)
 	if err != nil {
 		return nil, err
 	}
+	stderr, err := d.secrets.Append(path)
+	if err != nil {
+		return nil, errors.Join(err, stdout.Close())
+	}
 	output, err := d.engine.ContainerAttach(ctx, id, container.AttachOptions{Stream: true, Stdout: true, Stderr: true})
 	if err != nil {
-		file.Close()
-		return nil, err
+		return nil, errors.Join(err, stdout.Close(), stderr.Close())
 	}
 	f := &logFollower{done: make(chan struct{}), output: output}
 	go func() {
 		defer close(f.done)
-		if err := copyLog(file, output.Reader); err != nil && !errors.Is(err, net.ErrClosed) {
+		if err := copyLog(stdout, stderr, output.Reader); err != nil && !errors.Is(err, net.ErrClosed) {
 			d.log.Warn("node log is incomplete", "file", path, "error", err)
 		}
 	}()
 	return f, nil
 }
 
-func copyLog(file *os.File, output io.Reader) error {
-	_, err := stdcopy.StdCopy(file, file, output)
-	if err := cmp.Or(err, file.Close()); err != nil {
+func copyLog(stdout, stderr io.WriteCloser, output io.Reader) error {
+	_, err := stdcopy.StdCopy(stdout, stderr, output)
+	if err := cmp.Or(err, stdout.Close(), stderr.Close()); err != nil {
 		return fmt.Errorf("copy log: %w", err)
 	}
 	return nil

@@ -7,8 +7,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"rift/harness/history"
+	"rift/internal/base/secret"
 )
 
 // Assertions manages the files to which nodes write their assertions. The Antithesis SDKs truncate
@@ -77,7 +79,7 @@ func (a Assertions) files(node, pattern string) (paths []string) {
 // directory.
 func (a Assertions) Keep(node string) error {
 	for _, path := range a.files(node, "*.jsonl") {
-		if err := MoveAssertions(path, a.Dir, node); err != nil {
+		if err := MoveAssertions(path, a.Dir, node, a.Secrets); err != nil {
 			return err
 		}
 	}
@@ -86,14 +88,14 @@ func (a Assertions) Keep(node string) error {
 
 // MoveAssertions moves a file of assertions, if it exists, to the end of a node's in a run
 // directory.
-func MoveAssertions(path, dir, node string) error {
+func MoveAssertions(path, dir, node string, secrets *secret.Redactor) error {
 	from, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err == nil {
 		defer from.Close()
-		err = appendTo(filepath.Join(dir, history.AssertionsDir, node+".jsonl"), from)
+		err = appendTo(filepath.Join(dir, history.AssertionsDir, node+".jsonl"), from, secrets)
 	}
 	if err != nil {
 		return fmt.Errorf("save the assertions of %s: %w", node, err)
@@ -102,15 +104,9 @@ func MoveAssertions(path, dir, node string) error {
 }
 
 // appendTo adds lines to a file. The last one may be cut off, as the program may have been killed.
-func appendTo(path string, lines io.Reader) error {
+func appendTo(path string, lines io.Reader, secrets *secret.Redactor) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	to, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(to, lines)
-	_, ended := to.WriteString("\n")
-	return errors.Join(err, ended, to.Close())
+	return secrets.Copy(path, io.MultiReader(lines, strings.NewReader("\n")))
 }

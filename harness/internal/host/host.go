@@ -13,6 +13,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/container/containerspec"
 	"rift/internal/base/container/kubectl"
+	"rift/internal/base/secret"
 	"rift/nemesis"
 )
 
@@ -142,6 +143,8 @@ type Options struct {
 	Data string // the parent of the nodes' data directories
 	Disk DiskOptions
 	Log  *slog.Logger
+	// Secrets masks what the hosts write to Dir. It may be nil.
+	Secrets *secret.Redactor
 	// Network is shared by nodes on several machines. If it is nil, the hosts choose their own.
 	Network *Network
 }

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -155,7 +154,7 @@ func (h *Hosts) find(ctx context.Context, pod kubectl.Pod, container string) (ne
 
 // copyLog appends the output of a pod's current container to a node's log.
 func (h *Hosts) copyLog(ctx context.Context, node string, pod kubectl.Pod, follow bool) {
-	f, err := os.OpenFile(host.LogPath(h.options.Dir, node), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	f, err := h.options.Secrets.Append(host.LogPath(h.options.Dir, node))
 	if err == nil {
 		defer f.Close()
 		query := fmt.Sprintf("log?container=%s&follow=%t", pod.Container(h.spec.Container).Name, follow)

@@ -22,6 +22,7 @@ import (
 	"rift/harness/internal/host"
 	"rift/harness/internal/libraries"
 	"rift/harness/internal/sandbox"
+	"rift/internal/base/secret"
 	"rift/nemesis"
 	"rift/nemesis/lossyfs"
 	"rift/nemesis/netspace"
@@ -36,10 +37,11 @@ const shutdownTime = 2 * time.Second
 type Hosts struct {
 	host.Exits
 
-	tag  string
-	dir  string // the run directory, for the nodes' logs
-	data string // base of the nodes' data directories
-	log  *slog.Logger
+	tag     string
+	dir     string           // the run directory, for the nodes' logs
+	secrets *secret.Redactor // masks those logs
+	data    string           // base of the nodes' data directories
+	log     *slog.Logger
 
 	disks *host.Disks
 
@@ -75,7 +77,7 @@ func New(o host.Options) (*Hosts, error) {
 		return nil, err
 	}
 	return &Hosts{
-		tag: o.Tag, shared: o.Network, dir: o.Dir, data: o.Data, log: o.Log,
+		tag: o.Tag, shared: o.Network, dir: o.Dir, secrets: o.Secrets, data: o.Data, log: o.Log,
 		disks: host.NewDisks(o), assertions: host.Assertions{Options: o}, nodes: make(map[string]*node),
 	}, nil
 }

@@ -25,14 +25,14 @@ type process struct {
 
 // start starts a node's program in its sandbox. The kernel kills it if this process dies.
 func (l *Hosts) start(n *node, launch host.Launch) (*process, error) {
-	output, err := os.OpenFile(host.LogPath(l.dir, n.Name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	output, err := l.secrets.Output(host.LogPath(l.dir, n.Name))
 	if err != nil {
 		return nil, err
 	}
-	defer output.Close()
+	defer output.File.Close()
 	cmd := exec.Command(launch.Program, launch.Args...)
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH")}, launch.Env...)
-	cmd.Stdout, cmd.Stderr = output, output
+	cmd.Stdout, cmd.Stderr = output.File, output.File
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Setpgid:   true, // Ctrl-C on the terminal is for the harness alone
 		Pdeathsig: syscall.SIGKILL, Credential: credential(n.owner),
@@ -47,6 +47,7 @@ func (l *Hosts) start(n *node, launch host.Launch) (*process, error) {
 			// While a clock fault traces the node, Wait would mistake a stop for an exit.
 			_ = vdso.AwaitEnd(cmd.Process.Pid)
 			_ = cmd.Wait() // the status is in ProcessState
+			output.Drain()
 			l.log.Info("process exited", "node", n.Name, "pid", cmd.Process.Pid, "state", cmd.ProcessState.String())
 			if state := cmd.ProcessState; state != nil {
 				l.Exited(host.NewExit(l.dir, n.Name, host.ExitCode(state.Sys().(syscall.WaitStatus))))

@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"path/filepath"
 	"strings"
 	"sync"
 
+	"rift/harness/history"
 	"rift/harness/internal/host"
 	"rift/internal/base/lists"
 	"rift/internal/base/remote"
@@ -97,11 +99,13 @@ func (h *hosts) Create(ctx context.Context, names []string) (nodes []host.Node, 
 	for i, name := range names {
 		m := h.machines[i%len(h.machines)]
 		n := &node{Node: m.info.Nodes[i/len(h.machines)], machine: m, exited: h.Exited}
+		n.log = fileCopy{options: h.options, name: host.LogPath("", name)}
+		n.assertions = fileCopy{options: h.options, name: filepath.Join(history.AssertionsDir, name+".jsonl")}
 		if n.disk, err = findDisk.Call(ctx, m.site, name); err != nil {
 			return nil, err
 		}
 		h.nodes[name], nodes = n, append(nodes, n.Node)
-		h.background.Go(func() { n.followOutput(h.running, h.options.Dir) })
+		h.background.Go(func() { n.followOutput(h.running) })
 	}
 	return nodes, nil
 }
@@ -141,7 +145,7 @@ func (h *hosts) Describe() map[string]string {
 func (h *hosts) Close(ctx context.Context) error {
 	h.stop()
 	h.background.Wait()
-	return h.each(func(_ int, m *machine) (err error) {
+	err := h.each(func(_ int, m *machine) (err error) {
 		if m.Err() != nil {
 			_ = m.Close() // it would only repeat Lost's error
 			return nil
@@ -151,9 +155,13 @@ func (h *hosts) Close(ctx context.Context) error {
 		}
 		for _, n := range h.nodes {
 			if n.machine == m {
-				err = errors.Join(err, n.fetchOutput(ctx, h.options.Dir))
+				err = errors.Join(err, n.fetchOutput(ctx))
 			}
 		}
 		return errors.Join(err, m.Close())
 	})
+	for _, n := range h.nodes {
+		err = errors.Join(err, n.closeOutput())
+	}
+	return err
 }

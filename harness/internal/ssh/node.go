@@ -19,12 +19,13 @@ import (
 // node is a node as the harness sees it.
 type node struct {
 	host.Node
-	machine  *machine
-	disk     remote.Ref[*lossyfs.FS]
-	process  atomic.Pointer[nemesis.Host] // nil while it is down
-	exited   func(host.Exit)
-	fetching sync.Mutex
-	reported int // exits; guarded by fetching
+	machine         *machine
+	disk            remote.Ref[*lossyfs.FS]
+	process         atomic.Pointer[nemesis.Host] // nil while it is down
+	exited          func(host.Exit)
+	fetching        sync.Mutex
+	reported        int      // exits; guarded by fetching
+	log, assertions fileCopy // likewise
 }
 
 func (h *hosts) node(name string) (*node, error) {
@@ -102,7 +103,7 @@ func (h *hosts) Kill(ctx context.Context, node string) error {
 		return err
 	}
 	if p == nil {
-		return n.fetchOutput(ctx, h.options.Dir)
+		return n.fetchOutput(ctx)
 	}
 	n.process.CompareAndSwap(p, nil)
 	return nil

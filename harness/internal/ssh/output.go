@@ -3,7 +3,6 @@
 package ssh
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +12,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"rift/harness/history"
 	"rift/harness/internal/host"
 	"rift/internal/base/remote"
 	"rift/internal/base/sched"
@@ -21,19 +19,19 @@ import (
 
 // followOutput fetches a node's output every second, so that little is missing if its machine is
 // lost.
-func (n *node) followOutput(ctx context.Context, dir string) {
+func (n *node) followOutput(ctx context.Context) {
 	for sched.Sleep(ctx, time.Second) {
-		_ = n.fetchOutput(ctx, dir) // Close tries again, and reports it
+		_ = n.fetchOutput(ctx) // Close tries again, and reports it
 	}
 }
 
 // fetchOutput updates the node's log and assertions in the run directory, and reports its exits.
-func (n *node) fetchOutput(ctx context.Context, dir string) error {
+func (n *node) fetchOutput(ctx context.Context) error {
 	n.fetching.Lock()
 	defer n.fetching.Unlock()
-	for _, name := range []string{host.LogPath("", n.Name), filepath.Join(history.AssertionsDir, n.Name+".jsonl")} {
-		if err := n.machine.fetch(ctx, dir, name); err != nil {
-			return fmt.Errorf("fetch %s: %w", name, err)
+	for _, c := range n.copies() {
+		if err := c.fetch(ctx, n.machine); err != nil {
+			return fmt.Errorf("fetch %s: %w", c.name, err)
 		}
 	}
 	exits, err := listExits.Call(ctx, n.machine.site, n.Name)
@@ -44,6 +42,21 @@ func (n *node) fetchOutput(ctx context.Context, dir string) error {
 		n.exited(exits[n.reported])
 	}
 	return nil
+}
+
+// copies returns the files of a node that the run directory has a copy of.
+func (n *node) copies() []*fileCopy { return []*fileCopy{&n.log, &n.assertions} }
+
+// closeOutput completes the copies of a node's files.
+func (n *node) closeOutput() (err error) {
+	n.fetching.Lock()
+	defer n.fetching.Unlock()
+	for _, c := range n.copies() {
+		if c.to != nil {
+			err = errors.Join(err, c.to.Close())
+		}
+	}
+	return err
 }
 
 // siteExit is an exit, with the time at which the site learned of it.
@@ -73,25 +86,42 @@ var listExits = remote.NewMethod("site.exits", func(s *site, _ context.Context, 
 // chunkSize is how much of a file one call returns.
 const chunkSize = 1 << 20
 
-// fetch appends to a file below dir what the site's file of the same name has beyond it.
-func (m *machine) fetch(ctx context.Context, dir, name string) error {
-	path := filepath.Join(dir, name)
-	r := chunkRequest{Name: name}
-	if info, err := os.Stat(path); err == nil {
-		r.Offset = info.Size()
-	}
-	for ; ; r.Offset += chunkSize {
-		chunk, err := readChunk.Call(ctx, m.site, r)
+// A fileCopy is the copy in the run directory of a file that grows on a site.
+type fileCopy struct {
+	options host.Options
+	name    string         // relative to both directories
+	fetched int64          // bytes of the site's file
+	to      io.WriteCloser // nil until the site has the file
+}
+
+// fetch appends to the copy what the site's file has gained.
+func (c *fileCopy) fetch(ctx context.Context, m *machine) error {
+	for {
+		chunk, err := readChunk.Call(ctx, m.site, chunkRequest{Name: c.name, Offset: c.fetched})
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
 		if err == nil {
-			err = writeFile(path, os.O_APPEND, 0o644, bytes.NewReader(chunk))
+			err = c.append(chunk)
 		}
 		if err != nil || len(chunk) < chunkSize {
 			return err
 		}
 	}
+}
+
+func (c *fileCopy) append(chunk []byte) (err error) {
+	if path := filepath.Join(c.options.Dir, c.name); c.to == nil {
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
+		if c.to, err = c.options.Secrets.Append(path); err != nil {
+			return err
+		}
+	}
+	c.fetched += int64(len(chunk))
+	_, err = c.to.Write(chunk)
+	return err
 }
 
 type chunkRequest struct {

@@ -76,7 +76,7 @@ func (s *Script) perform(ctx context.Context, process int, c command) (result hi
 func (s *Script) execute(ctx context.Context, c command, index int) ([]byte, error) {
 	dir := host.SDKDir
 	if c.node == "" {
-		dir = s.output
+		dir = s.sdk
 	}
 	own := filepath.Join(dir, fmt.Sprintf("%07d", index))
 	args, env := []string{shell, "-c", wrapper, c.path, own + ".pid"}, []string{host.AssertionsVariable + "=" + own + ".jsonl"}
@@ -98,15 +98,15 @@ func (s *Script) execute(ctx context.Context, c command, index int) ([]byte, err
 // localNode is the name under which the assertions of commands beside the clients are stored.
 const localNode = "commands"
 
-// keepAssertions moves the files of assertions with a prefix from the output directory to their
+// keepAssertions moves the files of assertions with a prefix from the commands' directory to their
 // place in the run directory.
 func (s *Script) keepAssertions(prefix string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	entries, err := os.ReadDir(s.output)
+	entries, err := os.ReadDir(s.sdk)
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), prefix) && filepath.Ext(e.Name()) == ".jsonl" {
-			err = errors.Join(err, host.MoveAssertions(filepath.Join(s.output, e.Name()), s.Dir, localNode))
+			err = errors.Join(err, host.MoveAssertions(filepath.Join(s.sdk, e.Name()), s.Dir, localNode, s.secrets))
 		}
 	}
 	return err
@@ -122,7 +122,7 @@ func tail(output []byte) string {
 // log appends the end of a command's output to its file in the run directory.
 func (s *Script) log(op history.Op, output []byte) {
 	const maxBytes = 64 << 10
-	f, err := os.OpenFile(filepath.Join(s.output, op.F+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	f, err := s.secrets.Append(filepath.Join(s.output, op.F+".log"))
 	if err != nil { // the history has what matters of it
 		return
 	}

@@ -21,6 +21,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/internal/script"
 	"rift/internal/base/sched"
+	"rift/internal/base/secret"
 )
 
 const (
@@ -38,6 +39,10 @@ type Script struct {
 	home   string   // the working directory of its commands
 	env    []string // their variables
 	output string   // the directory for the output of all commands
+	// sdk is where local commands write their assertions. Those may have secrets, so on real nodes
+	// it is outside the run directory.
+	sdk     string
+	secrets *secret.Redactor
 
 	template template
 	random   *rand.Rand // not for the workers
@@ -62,8 +67,11 @@ func (s *Script) SetUp(ctx context.Context) (err error) {
 	if s.output, err = filepath.Abs(filepath.Join(s.Dir, history.CommandsDir)); err == nil {
 		err = os.MkdirAll(s.output, 0o755)
 	}
+	if s.sdk, s.secrets = s.output, secret.FromContext(ctx); err == nil && s.local != "" && s.Test.Cluster != history.Simulated {
+		s.sdk, err = s.Scratch()
+	}
 	if err == nil && s.local != "" {
-		err = os.WriteFile(filepath.Join(s.output, filepath.Base(stopFaultsPath)), []byte(stopFaults), 0o755)
+		err = os.WriteFile(filepath.Join(s.sdk, filepath.Base(stopFaultsPath)), []byte(stopFaults), 0o755)
 	}
 	if err != nil {
 		return err
@@ -155,7 +163,7 @@ func (s *Script) pauseFaults(seen map[string]int) {
 		seen[node] = len(requests)
 	}
 	if s.local != "" {
-		requests, _ := os.ReadFile(filepath.Join(s.output, pausesFile)) // or there are none
+		requests, _ := os.ReadFile(filepath.Join(s.sdk, pausesFile)) // or there are none
 		grant("", requests)
 		return
 	}

@@ -6,12 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
 
 	"rift/harness"
 	"rift/internal/base/sched"
+	"rift/internal/base/secret"
 )
 
 // createTime is the virtual time after which SaveDisk gives up.
@@ -45,8 +47,23 @@ var saveDisk = onNode("save", func(_ context.Context, n *node, _ none) (none, er
 	if n.machine.HasAttributes() { // a copy would lack them, so each run creates its own disk
 		return none{}, nil
 	}
-	return none{}, copyDisk(n.backing(), filepath.Join(n.supervisor.Dir, savedDisk))
+	return none{}, copyDisk(n.backing(), filepath.Join(runDir, savedDisk))
 })
+
+// keepDisk copies a disk that a job has saved, unless there is none or it has one of the secrets.
+func keepDisk(from, to string, secrets secret.Set) error {
+	withheld := false
+	_ = filepath.WalkDir(from, func(path string, e fs.DirEntry, err error) error { // it returns no error
+		if withheld = err != nil || e.Type().IsRegular() && secrets.InLargeFile(path); withheld {
+			return fs.SkipAll
+		}
+		return nil
+	})
+	if withheld {
+		return nil
+	}
+	return copyDisk(from, to)
+}
 
 // copyDisk copies the files of a node's disk, and the permissions of its top directory.
 func copyDisk(from, to string) error {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"rift/harness"
+	"rift/internal/base/secret"
 )
 
 // createScenario saves the disk that a script leaves.
@@ -26,7 +27,7 @@ func TestANodeStartsFromASavedDisk(t *testing.T) {
 	const script = "mkdir -m 700 db; head -c 9 /dev/urandom >db/id; ln -s db/id link; chmod 750 ."
 	disks := t.TempDir()
 	saved := func(script, disks string) string {
-		return must(SavedDisk(t.Context(), scenario(t, "create", script), disks, io.Discard))
+		return must(SavedDisk(t.Context(), scenario(t, "create", script), disks, nil, io.Discard))
 	}
 	first, elsewhere := saved(script, disks), saved(script, t.TempDir())
 	id := filepath.Join("db", "id")
@@ -56,7 +57,17 @@ func TestANodeStartsFromASavedDisk(t *testing.T) {
 func TestAScriptThatFailsSavesNoDisk(t *testing.T) {
 	t.Parallel()
 	for _, script := range []string{"touch half; exit 1", "touch half; sleep 1000"} {
-		if disk, err := SavedDisk(t.Context(), scenario(t, "create", script), t.TempDir(), io.Discard); disk != "" || err != nil {
+		if disk, err := SavedDisk(t.Context(), scenario(t, "create", script), t.TempDir(), nil, io.Discard); disk != "" || err != nil {
+			t.Errorf("%s: got %q, %v", script, disk, err)
+		}
+	}
+}
+
+func TestADiskWithASecretIsNotSaved(t *testing.T) {
+	t.Parallel()
+	for script, saved := range map[string]bool{"echo t0ken-9 >conf": false, "echo t0ken-8 >conf": true} {
+		disk, err := SavedDisk(t.Context(), scenario(t, "create", script), t.TempDir(), secret.Of("t0ken-9"), io.Discard)
+		if saved != (disk != "") || err != nil {
 			t.Errorf("%s: got %q, %v", script, disk, err)
 		}
 	}

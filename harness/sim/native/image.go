@@ -21,10 +21,8 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/internal/base/usercache"
 )
-
-// imageLife is how long an unpacked image, or a saved disk, is kept after its last use.
-const imageLife = 14 * 24 * time.Hour
 
 // Unpack returns the image with a digest, unpacked in a directory of images. Only the first call
 // for an image needs Docker. It also removes the images that have not been used for two weeks.
@@ -32,7 +30,7 @@ func Unpack(ctx context.Context, digest, images string, progress io.Writer) (i I
 	dir := filepath.Join(images, strings.TrimPrefix(digest, "sha256:"))
 	if _, err := os.Stat(dir); err != nil {
 		fmt.Fprintf(progress, "unpacking image %.19s into %s\n", digest, images)
-		removeUnused(images)
+		usercache.RemoveUnused(images)
 		if err := unpack(ctx, digest, dir); err != nil {
 			return i, fmt.Errorf("unpack image %.19s: %w", digest, err)
 		}
@@ -47,16 +45,6 @@ func Unpack(ctx context.Context, digest, images string, progress io.Writer) (i I
 
 // The entries of an image's directory.
 const configFile, filesDir = "image.json", "files"
-
-// removeUnused removes the old entries of a directory of images or disks, as far as it can.
-func removeUnused(images string) {
-	entries, _ := os.ReadDir(images)
-	for _, e := range entries {
-		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > imageLife {
-			_ = os.RemoveAll(filepath.Join(images, e.Name()))
-		}
-	}
-}
 
 // unpack creates the directory of an image atomically.
 func unpack(ctx context.Context, digest, dir string) error {

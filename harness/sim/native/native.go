@@ -38,8 +38,8 @@ const TestsFile = "/rift/tests.xml"
 // PythonDir has the modules that a command may import from the simulation: [Job.Modules].
 const PythonDir = "/rift/python"
 
-// TapeFile is the file in a run directory with the raw record of messages, file calls and log
-// lines. It may have secrets, so the caller must remove it.
+// TapeFile is the file of a run with the raw record of messages, file calls and log lines. It may
+// have secrets, so [Job.Keep] must not copy it.
 const TapeFile = "tape.tmp"
 
 // CommandNode is the name of the machine on which a command runs.
@@ -51,8 +51,12 @@ const CheckPause = 100 * time.Millisecond
 // A Job describes a run.
 type Job struct {
 	Test history.Test
-	// Dir is the run directory. The harness starts with an empty one, whose files are copied there.
-	Dir string
+	// Dir is the run directory. The run records its files in memory, and they are copied there when
+	// it has ended.
+	Dir string `json:"-"`
+	// Keep, if not nil, copies them instead, so that it can leave out their secrets. It gets their
+	// directory, which vanishes afterwards. It is called for each attempt at the run.
+	Keep func(from string, out Outcome) error `json:"-"`
 
 	// Harness is the command line of the harness. It gets Env, of which the nodes get PATH.
 	Harness []string

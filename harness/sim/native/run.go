@@ -53,6 +53,7 @@ type report struct {
 	Unavailable   bool            `json:",omitempty"` // the error is this machine's
 	Errno         syscall.Errno   `json:",omitempty"` // that has caused the error
 	Resident      bool            `json:",omitempty"` // it can take another attempt
+	HasFiles      bool            `json:",omitempty"` // its run directory waits to be copied
 	Interrupted   bool            `json:",omitempty"`
 }
 
@@ -102,6 +103,7 @@ func (a attempt) run(ctx context.Context, progress func(time.Duration), warnings
 			progress(r.Time)
 		}
 	})
+	p.keepFiles(a.Job, &last)
 	return last, last.err(ctx, p.close())
 }
 

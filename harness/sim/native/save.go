@@ -11,6 +11,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -21,9 +22,10 @@ import (
 	"rift/nemesis/lossyfs"
 )
 
-// This file saves what is left of a run. The machines' files vanish with the supervisor.
+// This file saves what is left of a run. The machines' files vanish with the supervisor, which writes
+// nothing to the real run directory: only its parent knows the secrets that those files may have.
 
-// saveRun copies the harness's run directory to the real one.
+// saveRun adds the supervisor's records to the run directory in memory.
 func (s *supervisor) saveRun() (err error) {
 	for _, n := range s.nodes {
 		err = errors.Join(err, assertions.Keep(n.Name), n.log.saveMarks(s.origin))
@@ -32,27 +34,41 @@ func (s *supervisor) saveRun() (err error) {
 	for i := range holds {
 		holds[i].Time -= s.origin
 	}
-	err = errors.Join(err, s.saveTape(), tape.SaveLines(filepath.Join(s.Dir, history.HoldsFile), holds))
-	err = errors.Join(err, tape.SaveLines(filepath.Join(s.Dir, history.StacksFile), s.stacks))
+	err = errors.Join(err, s.saveTape(), tape.SaveLines(filepath.Join(runDir, history.HoldsFile), holds))
+	err = errors.Join(err, tape.SaveLines(filepath.Join(runDir, history.StacksFile), s.stacks))
 	activities := s.world.Activities()
 	for i := range activities {
 		activities[i].Time -= s.origin
 	}
-	err = errors.Join(err, tape.SaveLines(filepath.Join(s.Dir, history.ActivitiesFile), activities))
-	if _, missing := os.Stat(runDir); missing == nil {
-		err = errors.Join(err, copyTree(runDir, s.Dir))
-	}
+	err = errors.Join(err, tape.SaveLines(filepath.Join(runDir, history.ActivitiesFile), activities))
 	if err != nil {
 		return fmt.Errorf("save the run: %w", err)
 	}
 	return nil
 }
 
+// keepFiles copies the files of a run that has ended out of its supervisor, and adds any error to
+// the run's last report.
+func (p *process) keepFiles(j Job, last *report) {
+	if !last.HasFiles {
+		return
+	}
+	from := fmt.Sprint("/proc/", p.cmd.Process.Pid, "/root", runDir)
+	keep := j.Keep
+	if keep == nil {
+		keep = func(from string, _ Outcome) error { return copyTree(from, j.Dir) }
+	}
+	if err := keep(from, *last.Outcome); err != nil {
+		last.Error = strings.TrimSpace(last.Error + "\nsave the run: " + err.Error())
+		last.Interrupted = false // what was recorded cannot be checked
+	}
+}
+
 // saveTape saves what the job wants of the run's tape.
 func (s *supervisor) saveTape() (err error) {
 	s.tape.SetOrigin(s.origin)
 	if s.Taped {
-		err = s.tape.Save(filepath.Join(s.Dir, TapeFile))
+		err = s.tape.Save(filepath.Join(runDir, TapeFile))
 	}
 	if s.Messages == [2]time.Duration{} {
 		return err
@@ -64,7 +80,7 @@ func (s *supervisor) saveTape() (err error) {
 		}
 	}
 	part.Clean(nil, false)
-	return errors.Join(err, part.Save(s.Dir))
+	return errors.Join(err, part.Save(runDir))
 }
 
 // recordChange adds a call on the node's disk to the tape.

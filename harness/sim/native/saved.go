@@ -11,6 +11,9 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"rift/internal/base/secret"
+	"rift/internal/base/usercache"
 )
 
 // savedDisk is the subdirectory of a job's directory into which [SaveDisk] copies a disk.
@@ -18,17 +21,21 @@ const savedDisk = "disk"
 
 // SavedDisk returns a value for [Job.Disk]: the disk that the harness of a job saves with
 // [SaveDisk], or "" if it saves none. The result is kept in a directory of disks, so the job runs
-// only once. It must therefore depend on nothing but its input, its environment and its images.
-func SavedDisk(ctx context.Context, j Job, disks string, warnings io.Writer) (string, error) {
+// only once. It must therefore depend on nothing but its input, its environment and its images. A
+// disk with one of the secrets is not kept either.
+func SavedDisk(ctx context.Context, j Job, disks string, secrets secret.Set, warnings io.Writer) (string, error) {
 	key, err := keyOf(j)
 	if err != nil {
 		return "", err
 	}
 	dir := filepath.Join(disks, key)
 	if os.Chtimes(dir, time.Time{}, time.Now()) != nil {
-		removeUnused(disks)
+		usercache.RemoveUnused(disks)
 		if err := createAtomically(dir, func(part string) (err error) {
 			j.Dir = part
+			j.Keep = func(from string, _ Outcome) error {
+				return keepDisk(filepath.Join(from, savedDisk), filepath.Join(part, savedDisk), secrets)
+			}
 			_, err = Run(ctx, j, nil, warnings)
 			return err
 		}); err != nil {

@@ -116,7 +116,7 @@ func (c *Snapshots) FreeUnused(since time.Time) {
 
 // key returns what attempts have in common if they can share a snapshot.
 func (a attempt) key() jobKey {
-	a.Dir, a.Updates, a.Brief, a.Taped = "", nil, history.Brief{}, false
+	a.Updates, a.Brief, a.Taped = nil, history.Brief{}, false
 	all, _ := json.Marshal(a) // it has only plain values
 	return sha256.Sum256(all)
 }
@@ -177,11 +177,12 @@ func (c *Snapshots) run(ctx context.Context, a attempt, key jobKey, progress fun
 				if err = w.capture(*r.Saved, a.Updates); err != nil {
 					w.kill()
 				}
-				w.send(order{Dir: a.Dir, Updates: a.Updates, Brief: a.Brief, Taped: a.Taped, Memory: c.room(w)})
+				w.send(order{Updates: a.Updates, Brief: a.Brief, Taped: a.Taped, Memory: c.room(w)})
 			case progress != nil:
 				progress(r.Time)
 			}
 		})
+		w.keepFiles(a.Job, &last)
 		w.used = time.Now()
 	}
 	switch {
@@ -213,7 +214,7 @@ func (c *Snapshots) begin(a attempt, key jobKey, warnings io.Writer) (*savedWorl
 			if err := w.saved[len(w.saved)-1].image.Rewind(); err != nil {
 				return w, err
 			}
-			w.send(order{Rewound: true, Dir: a.Dir, Updates: a.Updates, Brief: a.Brief, Taped: a.Taped, Memory: c.room(w)})
+			w.send(order{Rewound: true, Updates: a.Updates, Brief: a.Brief, Taped: a.Taped, Memory: c.room(w)})
 			return w, nil
 		}
 	}

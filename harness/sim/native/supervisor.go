@@ -74,6 +74,7 @@ type supervisor struct {
 	outcome     Outcome
 	records     *commandRecording // that this run fills; may be nil
 	closed      bool              // another world may follow its own
+	hasFiles    bool              // the run directory is ready for the parent
 }
 
 // supervise runs the attempt that it reads, and reports on it. After one in memory, it takes the
@@ -96,7 +97,7 @@ func supervise(orders *json.Decoder, reports *json.Encoder) {
 
 // lastReport returns the report on a run that has ended with some error.
 func (s *supervisor) lastReport(err error) report {
-	last := report{Outcome: &s.outcome, Interrupted: !s.interrupted.IsZero(), Unavailable: s.latest == nil, Resident: s.closed}
+	last := report{Outcome: &s.outcome, Interrupted: !s.interrupted.IsZero(), Unavailable: s.latest == nil, Resident: s.closed, HasFiles: s.hasFiles}
 	if err != nil {
 		last.Error, last.Failed = err.Error(), errors.As(err, new(tracee.Error))
 		last.NeedsCopy, last.Unsaved = errors.Is(err, rootfs.ErrOverlay), errors.As(err, new(unsavedError))
@@ -134,7 +135,8 @@ func (s *supervisor) runWithJournal() error {
 	for i := range s.outcome.RareCode {
 		s.outcome.RareCode[i].Time -= s.origin
 	}
-	return errors.Join(err, packed.Close(), os.WriteFile(filepath.Join(s.Dir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
+	s.hasFiles = true
+	return errors.Join(err, packed.Close(), os.MkdirAll(runDir, 0o755), os.WriteFile(filepath.Join(runDir, history.CallsFile), calls.Bytes(), 0o644), s.saveRun())
 }
 
 func (s *supervisor) createWorld(journal io.Writer) error {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"rift/harness"
+	"rift/internal/base/secret"
 )
 
 var errPlatform = fmt.Errorf("%w: that needs Linux on x86-64, and this is %s/%s\n"+
@@ -55,6 +56,9 @@ func Hosts() harness.Hosts { return nil }
 
 // Fail does nothing on this platform.
 func Fail(error) {}
+
+// keepDisk is never called here.
+func keepDisk(string, string, secret.Set) error { return ErrUnavailable }
 
 // SaveDisk is never called here.
 func SaveDisk(context.Context, func(harness.Node) (harness.Launch, error)) error {

@@ -130,8 +130,7 @@ type unsavedError struct{ error }
 // An order tells a supervisor that has a new snapshot, or has been rewound to one, how to continue.
 type order struct {
 	Rewound bool
-	Dir     string        // replaces the job's
-	Updates []Update      // likewise
+	Updates []Update      // replace the job's
 	Brief   history.Brief // likewise
 	Taped   bool          // likewise
 	Memory  int64         // replaces the attempt's
@@ -170,7 +169,7 @@ func (s *supervisor) save(here place, replaces bool) error {
 	if err := cmp.Or(s.reports.Encode(report{Saved: &here}), s.orders.Decode(&o)); err != nil {
 		return err
 	}
-	s.Dir, s.Updates, s.Brief, s.Memory = o.Dir, inOrder(o.Updates, s.readyAt), o.Brief, o.Memory
+	s.Updates, s.Brief, s.Memory = inOrder(o.Updates, s.readyAt), o.Brief, o.Memory
 	s.Taped = o.Taped
 	s.outcome.Restored = s.outcome.Restored || o.Rewound
 	if err = s.world.Continue(o.Rewound); err == nil && o.Rewound && s.Debug != nil {

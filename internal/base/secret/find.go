@@ -10,15 +10,15 @@ import (
 )
 
 var (
-	secretName = regexp.MustCompile(`(PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|CREDENTIAL|COOKIE|APIKEY|REQUIREPASS|MASTERAUTH|AUTHORIZATION)S?(_|$)` +
-		`|(^|_)(PASS|PW|AUTH|SALT|CREDS?|PSK)$|^(PASS|PWD)_(DB|DATABASE|ADMIN|ROOT)$|.PWD$|(DB|PG|SQL|SSH|KEY|STORE|ROOT|ADMIN|USER|BIND|SMTP)(PASS|PW)$|(API|ACCESS|SECRET|PRIVATE|MASTER|LICENSE|ENCRYPT|ENCRYPTION|SIGNING|AUTH|ADMIN|APP|SHARED|JWT|TLS|SSL|ACCOUNT|SUBSCRIPTION)_?KEYS?$`)
+	secretName = regexp.MustCompile(`(PASSWORD|PASSWD|PASSPHRASE|PASSCODE|SECRET|TOKEN|AUTHTOK|CREDENTIAL|COOKIE|APIKEY|MASTERAUTH|BASICAUTH|AUTHORIZATION)S?\d*(_|$)` +
+		`|(PASS|PW|.PWD|(^|_)(AUTH|SALT|CREDS?|PSK))_?\d*$|^(PASS|PWD)_(DB|DATABASE|ADMIN|ROOT)$|(API|ACCESS|SECRET|PRIVATE|MASTER|LICENSE|ENCRYPT|ENCRYPTION|SIGNING|AUTH|ADMIN|APP|SHARED|JWT|TLS|SSL|ACCOUNT|SUBSCRIPTION)_?KEYS?$`)
 	// plainName matches the names of settings that are about a secret at most.
 	plainName = regexp.MustCompile(`(^|_)(FILE|PATH|DIR|METHOD|MODE|TYPE|TTL|TIMEOUT|ENABLED?|ENCRYPTION|PLUGIN|POLICY|LENGTH|USER|USERNAME|NAME|DB|DATABASE` +
-		`|HOST|HOSTNAME|PORT|VERSION|TAG|IMAGE|TZ|LANG|LEVEL|COUNT|SIZE|LIMIT|RATE)$|^(MAX|MIN)_|(^|_)(ALLOW|RANDOM|SHOW|USE|SKIP|ENABLE|DISABLE)_|CLUSTER_TOKEN$|^(NUM|INITIAL)_TOKENS?$|_NUM_TOKENS$|^(PWD|OLDPWD|HOME)$`)
+		`|HOST|HOSTNAME|PORT|VERSION|TAG|IMAGE|TZ|LANG|LEVEL|COUNT|SIZE|LIMIT|RATE|QUERY|PROMPT|SCHEME|FORMAT)$|` +
+		`(BY|COM|SUR|TRES|OVER|UNDER|LOW|HIGH|BAND|MULTI|RENDER|ASK|GET|PROXY|CGI|UWSGI|GRPC|MEMCACHED)_?PASS$|^(MAX|MIN)_|(^|_)(ALLOW|RANDOM|SHOW|USE|SKIP|ENABLE|DISABLE)_|CLUSTER_TOKEN$|^(NUM|INITIAL)_TOKENS?$|_NUM_TOKENS$|^(PWD|OLDPWD|HOME)$`)
 	// ownerName matches those among them that say whose secret it is, as PASSWORD_DB does.
 	ownerName = regexp.MustCompile(`(^|_)(PASSWORD|PASSWD|PASS|PWD)_(\w+_)?(DB|DATABASE|USER|HOST)$|^(SECRET|TOKEN)_(DB|DATABASE)$`)
-	// keyName matches the names of settings that hold a secret if their value looks random, unless
-	// dataKey matches too.
+	// keyName matches the names of keys, and dataKey those among them that are keys of data.
 	keyName     = regexp.MustCompile(`._KEY$|(^|_)PAT$|WEBHOOK`)
 	dataKey     = regexp.MustCompile(`(PUB|PUBLIC|GPG|CACHE|PRIMARY|FOREIGN|PARTITION|SHARD|SORT|ROW|ROUTING|IDEMPOTENCY|START|END|FIRST|LAST)_KEY$`)
 	switchValue = regexp.MustCompile(`(?i)^(true|false|yes|no|on|off|none|null|enabled|disabled)$`)
@@ -29,60 +29,37 @@ var (
 
 // IsName reports whether a variable, a flag, an option or a header of this name holds a secret.
 func IsName(name string) bool {
+	isPassword := name == "pwd" || name == "Pwd" // PWD is the working directory
 	if name = normalize(name); declares(PublicVariable, name) {
 		return false
 	}
-	return declares(SecretsVariable, name) || secretName.MatchString(name) && (!plainName.MatchString(name) || ownerName.MatchString(name))
+	return isPassword || declares(SecretsVariable, name) || secretName.MatchString(name) && (!plainName.MatchString(name) || ownerName.MatchString(name))
 }
 
 // Is reports whether a setting's value is a secret, judging by its name. Booleans and paths are
 // not.
 func Is(name, value string) bool {
-	if name = normalize(name); declares(PublicVariable, name) || declares(SecretsVariable, name) {
+	if declares(PublicVariable, normalize(name)) || declares(SecretsVariable, normalize(name)) {
 		return IsName(name) && value != ""
 	}
-	named := IsName(name) || keyName.MatchString(name) && !dataKey.MatchString(name) && isGenerated(value)
+	named := IsName(name) || isKeyName(normalize(name)) && isGenerated(value)
 	return named && value != "" && !switchValue.MatchString(value) && !pathValue.MatchString(value)
 }
+
+// isKeyName reports whether a setting holds a secret if its value looks random.
+func isKeyName(name string) bool { return keyName.MatchString(name) && !dataKey.MatchString(name) }
 
 // IsPlain reports whether a setting is clearly not a secret, such as a port or a user name.
 func IsPlain(name, value string) bool {
 	return !Is(name, value) && (plainName.MatchString(normalize(name)) || switchValue.MatchString(value) || pathValue.MatchString(value) || numberValue.MatchString(value))
 }
 
-const (
-	word   = `([A-Za-z][\w.-]*)`
-	quoted = `"([^"\n]+)"|'([^'\n]+)'`
-	bare   = `([^\s"'$(){}\[\]<>|&;,*=-][^\s"'(){}\[\]<>|&;,]*)(?:$|[\s"'&|;,}])`
-	value  = `(?:` + quoted + `|` + bare + `)`
-)
-
 var (
 	privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----.*?-----END [A-Z ]*PRIVATE KEY(?: BLOCK)?-----`)
 	commentOut = regexp.MustCompile(`(?m)^[ \t]*(#|//|;|-- ).*$`)
-	passedTest = regexp.MustCompile(`(?m)(^|--- |["'])PASS: `)
-	variable   = regexp.MustCompile(`^\$[A-Za-z_{(]|\$\{|\$\(|\{\{|\$[A-Z][A-Z_]+\b`)
-	// Each of these matches a name and then a value.
-	settings = []*regexp.Regexp{
-		regexp.MustCompile(word + `["']?\]?[ \t]*(?:=>|:=|[=:])[ \t]*` + value),
-		regexp.MustCompile(`(?m)^(?:ENV|ARG|set(?:env)?)[ \t]+` + word + `[ \t]+` + value),
-		regexp.MustCompile(`(?:^|\s)--?` + word + `[ \t]+` + value),
-		regexp.MustCompile(`(?im)\b(requirepass|masterauth|sentinel-pass|auth-pass)(?:[ \t]+[\w.-]+)??[ \t]+(?:` + quoted + `|([^\s"'$]\S*?))["']?[ \t\r]*$`),
-		regexp.MustCompile(`(?i)\b(password|identified by)[ \t]+'([^'\n]+)'`),
-		regexp.MustCompile(`<([\w.:-]+)(?: [^<>]*)?>(?:<!\[CDATA\[(.+?)\]\]>|([^<\s]+))</`),
-	}
-	// wholeLine is like those, for a file of settings in which a value may have any punctuation.
-	wholeLine = regexp.MustCompile(`(?m)^[ \t-]*(?:export )?` + word + `[ \t]*[=:][ \t]*([^\s"'{\[<|>&*$=][^\s"']*[^\s"',;])[ \t\r]*(?: #.*)?$`)
-	// Each of these is like those too, but its name may be on another line than its value.
-	pairs = []*regexp.Regexp{
-		regexp.MustCompile(`(?i)\b(?:name|key)["']?\s*[=:]\s*["']?` + word + `["']?,?\s+["']?value["']?\s*[=:][ \t]*(?:` + quoted + `|([^\s"'{]\S*[^\s,}]))`),
-		regexp.MustCompile(`(?i)(?:\b(?:name|key)="|<(?:name|key)>)` + word + `(?:">|</\w+>)(?:\s*<(?:value|string)>)?([^<\s]+)</`),
-		regexp.MustCompile(word + `"?:\s*\[\s*(?:` + quoted + `)`),
-		regexp.MustCompile(word + `:[ \t]*[|>][+-]?\r?\n[ \t]+(\S+)\r?\n`),
-	}
 	// account matches a user's name with a password, in a flag or a variable.
 	account = regexp.MustCompile(`(?i)(?:(?:^|\s)-u[ =]|--[\w-]*user |(?:user(?:name|info)?|login|account)=)["']?[A-Za-z][\w.@-]*:([^\s"'/][^\s"']*)`)
-	// Each of these matches a password or a token.
+	// Each of these matches a password or a token that has no name, but a well-known place.
 	credentials = []*regexp.Regexp{
 		regexp.MustCompile(`://[^/\s:@]*:([^/\s@]+)@`),
 		regexp.MustCompile(`\b(?:Bearer|Basic) ([\w.~+/-]{8,}=*)`),
@@ -94,7 +71,8 @@ var (
 		regexp.MustCompile(`\b(?:mysql|mariadb)[\w-]*(?:\s[^\n|;&]*?)?\s-p["']?([^\s"'-][^\s"']*)`),
 		regexp.MustCompile(`\b(?:sshpass|mongo(?:sh|dump|restore)?|cqlsh|login)\s(?:[^\n|;&]*?\s)??-p\s*["']?([^\s"'-][^\s"']*)`),
 		regexp.MustCompile(`\b(?:(?:sqlcmd|mosquitto_\w+)\b[^\n|;&]*\s-P|ldap\w+\b[^\n|;&]*\s-w)\s+["']?([^\s"']+)`),
-		regexp.MustCompile(`(?i)(?:;\s*(?:pwd|password)=|(?-i:\b[Pp]wd=))([^\s;"']+)`),
+		regexp.MustCompile(`;\s*PWD=([^\s;"']+)`),
+		regexp.MustCompile(`(?i)\bidentified (?:with \w+ )?by[ \t]+'([^'\n]+)'`),
 		regexp.MustCompile(`(?:jdbc:oracle:\w+:|\bsqlplus\s+)\w+/([^\s@]+)@`),
 		regexp.MustCompile(`(?m)\buser\s+\S+\s+on\s[^\n]*?>(\S+)`),
 	}
@@ -112,6 +90,12 @@ var (
 		strings.ToLower(strings.Join(issuedPrefixes, " ")))
 )
 
+// hasHint reports quickly whether a text may have a secret, or the name of one.
+func hasHint(text string) bool {
+	lower := strings.ToLower(text)
+	return slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(lower, hint) }) || os.Getenv(SecretsVariable) != ""
+}
+
 // maxScanned limits the secrets that are taken from one text, since each slows down all redaction.
 const maxScanned = 500
 
@@ -122,11 +106,11 @@ func (s *Set) Scan(source, text string) {
 	for _, key := range privateKey.FindAllString(text, -1) {
 		s.Add(filepath.Base(source), key)
 	}
+	text = placeholder.ReplaceAllLiteralString(text, "${}")
 	var active, unquoted, comments strings.Builder
-	hasDeclared := os.Getenv(SecretsVariable) != ""
 	for line := range strings.Lines(text) {
-		switch lower := strings.ToLower(line); {
-		case !slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(lower, hint) }) && !hasDeclared:
+		switch {
+		case !hasHint(line):
 		case commentOut.MatchString(line):
 			comments.WriteString(line)
 		default:
@@ -136,10 +120,14 @@ func (s *Set) Scan(source, text string) {
 			}
 		}
 	}
+	named := scanSettings(source, text)
+	if filepath.Ext(source) == ".csv" {
+		named = append(scanColumns(text), named...)
+	}
 	// Most passwords in comments are examples.
-	former := Set(scanLines(source, comments.String())).Generated()
+	former := Set(scanUnnamed(source, comments.String())).Generated()
 	limit := len(*s) + maxScanned
-	for _, one := range slices.Concat(scanLines(source, active.String()), scanPairs(source, text, active.String()), former, scanLines(source, unquoted.String())) {
+	for _, one := range slices.Concat(named, scanUnnamed(source, active.String()), former, scanUnnamed(source, unquoted.String())) {
 		if len(*s) < limit {
 			s.Add(one.Name, one.Value)
 		}
@@ -175,13 +163,11 @@ func (s *Set) ScanArgs(args []string) {
 	s.Scan("key", strings.Join(args, " "))
 }
 
-// scanLines returns the secrets that lie within single lines. They may repeat.
-func scanLines(source, text string) (found []Secret) {
+// scanUnnamed returns the secrets that are recognized by their place or their form. They may
+// repeat.
+func scanUnnamed(source, text string) (found []Secret) {
 	add := func(name, value string) {
-		if strings.EqualFold(name, "identified by") {
-			name = "password"
-		}
-		if value = Credential(value); Is(name, value) && !variable.MatchString(value) && !(isCode(source) && isWords(value) && madeUp.MatchString(value)) {
+		if isValue(source, name, value) {
 			found = append(found, Secret{Name: name, Value: value})
 		}
 	}
@@ -191,23 +177,6 @@ func scanLines(source, text string) (found []Secret) {
 		add("password", strings.TrimRight(word, operators))
 		if end := strings.IndexAny(word, operators); end >= 0 && strengthOf(word[:end]) != weak {
 			add("password", word[:end])
-		}
-	}
-	text = passedTest.ReplaceAllString(placeholder.ReplaceAllLiteralString(text, "${}"), "$1")
-	for _, pattern := range settings {
-		// A setting may begin inside the value of another, as in OPTS="-Dpassword=x".
-		for rest := text; ; {
-			at := pattern.FindStringSubmatchIndex(rest)
-			if at == nil {
-				break
-			}
-			name := rest[at[2]:at[3]]
-			for group := 2; 2*group < len(at); group++ {
-				if from, to := at[2*group], at[2*group+1]; from >= 0 && (group < 4 || !isCode(source)) {
-					add(name, rest[from:to])
-				}
-			}
-			rest = rest[at[3]:]
 		}
 	}
 	for _, pattern := range credentials {
@@ -233,6 +202,13 @@ func scanLines(source, text string) (found []Secret) {
 	return found
 }
 
+// isValue reports whether a file has a secret as the value of a setting, and not a reference to one
+// or a test's invention.
+func isValue(source, name, value string) bool {
+	isInvented := isCode(source) && isWords(value) && madeUp.MatchString(value)
+	return Is(name, value) && !variable.MatchString(value) && !isInvented
+}
+
 // groupName matches what follows a user's name when that is the owner of a process.
 var groupName = regexp.MustCompile(`^(\d{1,5}|root|users|nogroup|staff|wheel|docker)$`)
 
@@ -244,29 +220,6 @@ func scanColumns(text string) (found []Secret) {
 			if Is(rows[0][column], value) {
 				found = append(found, Secret{Name: rows[0][column], Value: value})
 			}
-		}
-	}
-	return found
-}
-
-// scanPairs returns the secrets whose form depends on the kind of file. active has those of its
-// lines that may name one.
-func scanPairs(source, text, active string) (found []Secret) {
-	switch {
-	case isSource(source, text):
-		return scanDefinitions(text)
-	case active == "":
-		return nil
-	case filepath.Ext(source) == ".csv":
-		return scanColumns(text)
-	}
-	matches := wholeLine.FindAllStringSubmatch(passedTest.ReplaceAllString(active, "$1"), -1)
-	for _, pattern := range pairs {
-		matches = append(matches, pattern.FindAllStringSubmatch(text, -1)...)
-	}
-	for _, m := range matches {
-		if value := strings.Join(m[2:], ""); Is(m[1], value) && !variable.MatchString(value) {
-			found = append(found, Secret{Name: m[1], Value: value})
 		}
 	}
 	return found

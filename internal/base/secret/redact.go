@@ -1,36 +1,37 @@
 package secret
 
 import (
-	"bufio"
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
-	"io"
+	"html"
 	"net/url"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
-	"rift/internal/base/atomicfile"
+	"rift/internal/base/lists"
 )
 
 // A Redactor replaces each byte of a secret with an asterisk, so that offsets in a log stay valid.
-// It is safe for concurrent use.
+// It is safe for concurrent use. A nil Redactor masks nothing.
 type Redactor struct {
 	forms    []form
 	patterns []*regexp.Regexp // see Preserving
 	names    []string         // likewise
 }
 
-// Redactor returns a Redactor for the set's secrets. It also redacts the individual lines of
-// multi-line secrets, the password inside basic authentication credentials, both ends of a token
-// that was shortened, and the start of any secret before an ellipsis.
+// Redactor returns a Redactor for the set's secrets, or nil if there are none. It also redacts the
+// individual lines of multi-line secrets, what a quoted secret stands for, a password that is joined
+// to a user's name, both ends of a token that was shortened, and the start of any secret before an
+// ellipsis.
 func (s Set) Redactor() *Redactor {
+	if len(s) == 0 {
+		return nil
+	}
 	all := slices.Clone(s)
 	for _, one := range s {
 		for line := range strings.Lines(one.Value) {
@@ -41,8 +42,13 @@ func (s Set) Redactor() *Redactor {
 		if strings.Contains(one.Value, "\n") {
 			all.Scan(one.Name, one.Value)
 		}
-		if decoded, err := url.PathUnescape(one.Value); err == nil {
+		for _, decoded := range unescaped(one.Value) {
 			all.Add(one.Name, decoded)
+		}
+		if parts := joined.Split(one.Value, -1); IsName(one.Name) && len(parts) <= maxJoined {
+			for _, part := range lists.Filter(parts, isPasswordLike) {
+				all.Add(one.Name, part)
+			}
 		}
 		if decoded, err := base64.StdEncoding.DecodeString(one.Value); err == nil && utf8.Valid(decoded) {
 			_, password, _ := strings.Cut(string(decoded), ":")
@@ -71,18 +77,37 @@ func (s Set) Redactor() *Redactor {
 	return &Redactor{forms: forms}
 }
 
+// joined matches what separates a password from a user's name or permissions in the same value.
+var joined = regexp.MustCompile(`[:/@,;| ]`)
+
+// maxJoined is the most parts that such a value has.
+const maxJoined = 6
+
+// unescaped returns what a value may stand for in a URL, in XML, or between quotes.
+func unescaped(value string) []string {
+	inURL, _ := url.PathUnescape(value)               // or it is empty
+	inQuotes, _ := strconv.Unquote(`"` + value + `"`) // likewise
+	return []string{inURL, inQuotes, html.UnescapeString(value), escaped.ReplaceAllString(value, "$1$2$3$4")}
+}
+
+// escaped matches a character after a backslash, and a quote or a dollar sign that is doubled.
+var escaped = regexp.MustCompile(`\\(.)|'(')|"(")|\$(\$)`)
+
 // Preserving returns a Redactor that does not change what a checker reads in a line: which of some
 // patterns it matches, and the names of tests. Where asterisks would change a match, it writes
 // letters and zeros. It keeps a value only if a pattern spells it out, or if it is part of a name
 // and does not look random.
 func (r *Redactor) Preserving(patterns []*regexp.Regexp, names []string) *Redactor {
+	if r == nil {
+		return nil
+	}
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return !slices.ContainsFunc(r.forms, func(f form) bool { return strings.Contains(name, f.text) })
 	})
 	return &Redactor{r.forms, patterns, names}
 }
 
-// Text redacts free text. A nil Redactor returns it as it is.
+// Text redacts free text.
 func (r *Redactor) Text(text string) string {
 	if r == nil {
 		return text
@@ -175,6 +200,9 @@ func (r *Redactor) inName(text string, s span) bool {
 
 // MayChange reports quickly whether some lines may have a secret. JSON may escape one in any way.
 func (r *Redactor) MayChange(lines string) bool {
+	if r == nil {
+		return false
+	}
 	escapes := strings.Contains(lines, `\`)
 	return slices.ContainsFunc(r.forms, func(f form) bool {
 		part := cmp.Or(f.head, f.text)
@@ -221,45 +249,10 @@ func (r *Redactor) Record(line string) string {
 	})
 }
 
-// maxPreview is the size up to which a file is searched as a whole, to avoid rewriting it.
-const maxPreview = 16 << 20
-
-// File redacts a file line by line: as records if it has JSON, and else as text.
-func (r *Redactor) File(path string) (err error) {
-	redact := r.Text
-	if ext := filepath.Ext(path); ext == ".jsonl" || ext == ".json" {
-		redact = r.Record
-	}
-	in, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer in.Close()
-	if info, err := in.Stat(); err == nil && info.Size() <= maxPreview {
-		if content, err := os.ReadFile(path); err == nil && !r.MayChange(string(content)) {
-			return nil
-		}
-	}
-	out, err := atomicfile.Create(path)
-	if err != nil {
-		return err
-	}
-	lines := bufio.NewReader(in)
-	for err == nil {
-		var line string
-		line, err = lines.ReadString('\n')
-		_, _ = out.WriteString(redact(line)) // Close reports the error
-	}
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return out.Close(err)
-}
-
 // Error returns an error that wraps err, and whose message is redacted. It returns nil for nil.
 func (r *Redactor) Error(err error) error {
-	if err == nil {
-		return nil
+	if err == nil || r == nil {
+		return err
 	}
 	return redactedError{r.Text(err.Error()), err}
 }
@@ -271,14 +264,3 @@ type redactedError struct {
 
 func (e redactedError) Error() string { return e.message }
 func (e redactedError) Unwrap() error { return e.err }
-
-// Lines is like File for a log in memory.
-func (r *Redactor) Lines(log []byte) (redacted []byte) {
-	if !r.MayChange(string(log)) {
-		return log
-	}
-	for line := range strings.Lines(string(log)) {
-		redacted = append(redacted, r.Text(line)...)
-	}
-	return redacted
-}

@@ -15,7 +15,7 @@ func TestScan(t *testing.T) {
 		"exec redis-server --requirepass one --port 1": "one",
 		"kv --admin-token=one":                         "one",
 		"port 1\nrequirepass one\n":                    "one",
-		"sentinel auth-pass main one\n":                "one",
+		"monitor main\nauth-pass main one\n":           "one",
 		"db:\n  password: one\n":                       "one",
 		`{"user": "me", "apiKey": "one two"}`:          "one two",
 		`OPTS="-Dssl.password=one"`:                    "one",

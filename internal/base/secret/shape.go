@@ -64,6 +64,14 @@ func isUnusual(value string) bool {
 	return len(value) >= passphrase || !phrase.MatchString(value) || isGenerated(value)
 }
 
+// isPasswordLike reports whether a word is probably a password if the name of one is near. A long
+// English word, a path, an address or a number is not.
+func isPasswordLike(word string) bool {
+	word = strings.TrimRight(word, ".:)")
+	return isUnusual(word) && !strings.Contains(word, " ") && !strings.Contains(word, "://") &&
+		(isGenerated(word) || !structured.MatchString(word) && !phrase.MatchString(word))
+}
+
 // Generated returns those secrets that look as if they were generated at random.
 func (s Set) Generated() Set {
 	return slices.DeleteFunc(slices.Clone(s), func(one Secret) bool { return !isGenerated(one.Value) })

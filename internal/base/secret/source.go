@@ -76,27 +76,6 @@ func usesWord(path, word string) bool {
 	return uses
 }
 
-var (
-	sourceName = regexp.MustCompile(`\w*(?i:pass|pwd|secret|token|key|cred)\w*`)
-	// definition matches what may follow a name up to its value or its default, in any language.
-	definition = regexp.MustCompile(`^["']?(?:[\w \t:=&|?,.()\[\]]{0,40}(?:[(=\\]\r?\n\s*)?["']([^\s"']+)["']|[ \t]*(?:\?=|:-)[ \t]*([^\s}"']+))`)
-)
-
-// scanDefinitions returns the values in a source file that follow the name of a secret, and do not
-// look like words.
-func scanDefinitions(text string) (found []Secret) {
-	const reach = 500
-	for _, at := range sourceName.FindAllStringIndex(text, -1) {
-		name := text[at[0]:at[1]]
-		if m := definition.FindStringSubmatch(text[at[1]:min(len(text), at[1]+reach)]); m != nil {
-			if value := m[1] + m[2]; Is(name, value) && isGenerated(value) && !isWords(value) && !variable.MatchString(value) {
-				found = append(found, Secret{Name: name, Value: value})
-			}
-		}
-	}
-	return found
-}
-
 // literal matches a string without spaces in a source file.
 var literal = regexp.MustCompile(`"[^\s"]+"|'[^\s']+'`)
 

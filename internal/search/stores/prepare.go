@@ -13,6 +13,7 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/native"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/secret"
 	"rift/internal/search/ledger"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/runner"
@@ -77,8 +78,10 @@ func (s *Series) PrepareSearch(system harness.System) error {
 // exportSecrets moves the secrets among some options to the environment, so that records get
 // placeholders.
 func exportSecrets(s harness.System, set map[string]string) error {
-	if s, ok := s.(interface{ ExportSecrets(map[string]string) error }); ok {
-		return s.ExportSecrets(set)
+	if c, ok := s.(interface {
+		ExportSecrets(options map[string]string, known secret.Set) error
+	}); ok && len(set) > 0 {
+		return c.ExportSecrets(set, runspec.SecretsAround(s))
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"rift/checker"
@@ -40,17 +39,14 @@ func (a app) attach(run *history.Run, report checker.Report, out string) error {
 		return fmt.Errorf("write %s: %w", file, err)
 	}
 	fmt.Fprintf(a.Err, "rift: attach %s to the issue\n", file)
-	if !slices.ContainsFunc(run.Phases, func(p history.Phase) bool { return p.Name == history.FinalPhase || p.EndedEarly }) {
-		fmt.Fprintln(a.Err, "rift: warning: the run did not finish; if it was killed, its logs may still contain secrets")
-	}
 	if run.Replays == nil && (run.Test.Cluster != history.Simulated || len(run.Plan.Faults) >= manyFaults) {
 		fmt.Fprintf(a.Err, "rift: note: for fewer steps and a replay rate, report the result of `%s`\n", shell.Rift(run.Test.OnHosts("shrink", run.Dir)...))
 	}
 	return nil
 }
 
-// archive writes a run directory as a compressed tar file, below root. It leaves out the nodes of a
-// stopped replay, whose core files may contain secrets, and earlier archives.
+// archive writes a run directory as a compressed tar file, below root. It leaves out earlier
+// archives, and the core files that stored runs have in directories named stopped-TIME.
 func archive(w io.Writer, dir, root string) error {
 	zipped := gzip.NewWriter(w)
 	out, files := tar.NewWriter(zipped), os.DirFS(dir)

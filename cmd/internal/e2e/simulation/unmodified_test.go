@@ -39,14 +39,21 @@ func TestASimulatedFailureIsRepeatedAndExamined(t *testing.T) {
 	}
 	e2e.Expect(t, e2e.ExitInvalid, "byte-identical", "replay", moved, "--store", t.TempDir())
 	e2e.Expect(t, e2e.ExitUsage, "the run ended after", "replay", moved, "--stop-at", "1h")
-	e2e.Expect(t, e2e.ExitValid, "gdb ", "replay", moved, "--stop-at", "900ms")
-	state := filepath.Join(moved, "stopped-0.900000s", "n1")
+	stopped := regexp.MustCompile(`each node in (\S+)`).FindStringSubmatch(e2e.Expect(t, e2e.ExitValid, "gdb ", "replay", moved, "--stop-at", "900ms"))[1]
+	defer os.RemoveAll(stopped)
+	if info, err := os.Stat(stopped); err != nil || info.Mode().Perm() != 0o700 || strings.HasPrefix(stopped, filepath.Dir(moved)) {
+		t.Errorf("%s has the nodes' memory, but is among the results or not private (%v)", stopped, err)
+	}
+	state := filepath.Join(stopped, "n1")
 	if log, threads := e2e.Read(t, filepath.Join(state, "data/log")), e2e.Read(t, filepath.Join(state, "threads.txt")); log == "" || !regexp.MustCompile(`(?s)recvfrom\(.*/data/log\n`).MatchString(threads) {
 		t.Errorf("the store's log is %q, and its threads are\n%s", log, threads)
 	}
 	cores, _ := filepath.Glob(filepath.Join(state, "*core*"))
 	if len(cores) != 1 {
 		t.Fatalf("core files: %q", cores)
+	}
+	if info, err := os.Stat(cores[0]); err != nil || info.Mode().Perm() != 0o600 {
+		t.Errorf("others may read %s (%v)", cores[0], err)
 	}
 	core, err := elf.Open(cores[0])
 	if err != nil || core.Type != elf.ET_CORE || core.Close() != nil {

@@ -17,7 +17,7 @@ import (
 // WriteCore writes a core file of the process that has the given threads. root is the process's
 // root directory. Pages of zeros are left as holes.
 func WriteCore(name, root string, threads []*Thread) (err error) {
-	f, err := os.Create(name)
+	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600) // memory has secrets
 	if err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ var (
 	// project matches the places among those where container images have the user's own files.
 	project = regexp.MustCompile(`^/usr/(local/)?(src|app)/`)
 	// public matches the system's settings that only mention secrets.
-	public = regexp.MustCompile(`^/etc/(passwd$|(ssl|pki/tls)/(openssl\.cnf$|certs/)|java[^/]*/security/java\.)`)
+	public = regexp.MustCompile(`^/etc/((passwd|nsswitch\.conf|services|mime\.types)$|pam\.d/|(ssl|pki/tls)/(openssl\.cnf$|certs/)|java[^/]*/security/java\.)`)
 	// compiledPython matches a cache file, and the parts of its source's path.
 	compiledPython = regexp.MustCompile(`^(.*)/__pycache__/([^/.]+)\.[^/]*pyc$`)
 )

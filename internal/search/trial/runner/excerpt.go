@@ -3,7 +3,6 @@ package runner
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -13,14 +12,19 @@ import (
 	"rift/reports/store"
 )
 
-// takeTape takes the tape of unmodified programs out of the run's directory, since it may have
-// secrets. Few runs need it, so it is only opened.
-func (u *unchecked) takeTape() (err error) {
-	path := filepath.Join(u.dir, native.TapeFile)
-	if u.tapeFile, err = os.Open(path); errors.Is(err, fs.ErrNotExist) {
-		return nil
+// openTape makes a job record its tape, and opens that in the simulation's memory. The tape may have
+// secrets, and few runs need it, so it is not copied.
+func (u *unchecked) openTape(j *native.Job) {
+	keep := j.Keep
+	j.Taped = true
+	j.Keep = func(from string, out native.Outcome) (err error) {
+		if u.tapeFile != nil { // of an earlier attempt
+			u.tapeFile.Close()
+		}
+		path := filepath.Join(from, native.TapeFile)
+		u.tapeFile, err = os.Open(path)
+		return errors.Join(err, os.Remove(path), keep(from, out))
 	}
-	return errors.Join(err, os.Remove(path))
 }
 
 // saveExcerpt keeps the messages, file calls and log lines around a run's violations, and adds

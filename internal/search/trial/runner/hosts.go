@@ -14,6 +14,7 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/interrupt"
 	"rift/internal/base/cli/usage"
+	"rift/internal/search/trial/runspec"
 )
 
 // Clusters lists the values of --cluster. auto means docker if it is available, and otherwise
@@ -89,8 +90,10 @@ func (r Runner) Scratch(ctx context.Context, s harness.System, t history.Test) (
 	if err := os.MkdirAll(filepath.Join(dir, history.NodesDir), 0o755); err != nil {
 		return harness.Spec{}, nil, errors.Join(err, done())
 	}
+	secrets := secretsOf(runspec.Spec{System: s, Test: t}, nil).redactor()
 	hosts, err := r.chooseHosts(ctx, harness.HostsOptions{
-		Tag: owner.Tag, Dir: dir, Data: data, Log: r.Log, Disk: harness.DiskOptions{Model: t.Disk, DurableAfter: time.Duration(t.DurableAfter)},
+		Tag: owner.Tag, Dir: dir, Data: data, Log: r.Log, Secrets: secrets,
+		Disk: harness.DiskOptions{Model: t.Disk, DurableAfter: time.Duration(t.DurableAfter)},
 	})
 	if err != nil {
 		return harness.Spec{}, nil, errors.Join(err, done())
@@ -99,7 +102,7 @@ func (r Runner) Scratch(ctx context.Context, s harness.System, t history.Test) (
 		return harness.Spec{}, nil, errors.Join(err, closeHosts(ctx, hosts), done())
 	}
 	t.Cluster = hosts.Kind()
-	return harness.Spec{Test: t, System: s, Hosts: hosts, Tag: owner.Tag, Dir: dir, Log: r.Log}, done, nil
+	return harness.Spec{Test: t, System: s, Hosts: hosts, Tag: owner.Tag, Dir: dir, Log: r.Log, Secrets: secrets}, done, nil
 }
 
 // Sweep removes and prints the leftovers of earlier runs on this machine. Failures are only logged,

@@ -12,7 +12,9 @@ import (
 	"rift/harness/history"
 	"rift/harness/sim/native"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/secret"
 	"rift/internal/base/usercache"
+	"rift/internal/history/exchange"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
 )
@@ -77,7 +79,7 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 		j.HarnessImage, j.Env = g.ClientImage, slices.Concat(j.Images[g.ClientImage].Environment(), harnessEnv)
 	}
 	if creation, ok := g.Creation(); ok {
-		if j.Disk, err = r.createdDisk(ctx, j, creation, usercache.Dir("disks")); err != nil {
+		if j.Disk, err = r.createdDisk(ctx, j, creation, exchange.SecretsOf(s.System, s.Test)); err != nil {
 			return j, placed.Paths, err
 		}
 	}
@@ -89,10 +91,10 @@ func (r Runner) job(ctx context.Context, s runspec.Spec, dir string) (j native.J
 
 // createdDisk returns the disk that a job's node starts with, or "" if creating it has failed. The
 // run then starts with an empty disk, and reports that failure itself.
-func (r Runner) createdDisk(ctx context.Context, j native.Job, creation runspec.Guest, disks string) (disk string, err error) {
+func (r Runner) createdDisk(ctx context.Context, j native.Job, creation runspec.Guest, secrets secret.Set) (disk string, err error) {
 	j.Test = creation.Test
 	if j.Input, err = json.Marshal(creation); err == nil {
-		disk, err = native.SavedDisk(ctx, j, disks, r.Err)
+		disk, err = native.SavedDisk(ctx, j, usercache.Dir("disks"), secrets, r.Err)
 	}
 	if err != nil {
 		return "", fmt.Errorf("create the node's data: %w", err)

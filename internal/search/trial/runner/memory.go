@@ -35,7 +35,7 @@ func (r Runner) InMemory(ctx context.Context, s runspec.Spec, listDisks bool) (j
 	err = errors.Join(err, redactRecords(hidden, records.Executions, &run.Executions), redactRecords(hidden, records.Evidence, &run.Evidence))
 	hidden, outcomes := judge.BeforeMasking(run, hidden)
 	for name, content := range run.Files {
-		run.Files[name] = hidden.Lines(content)
+		run.Files[name] = hidden.Content(history.CommandLog, content)
 	}
 	if outcomes != nil {
 		run.Files[judge.OutcomesFile] = outcomes

@@ -12,6 +12,7 @@ import (
 	"rift/harness/sim/native"
 	"rift/internal/base/cli/interrupt"
 	"rift/internal/base/cli/terminal"
+	"rift/internal/history/masked"
 	"rift/internal/search/trial/runspec"
 )
 
@@ -33,10 +34,12 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 	if err != nil {
 		return out, err
 	}
+	j.Keep = func(from string, out native.Outcome) error { return keepMasked(s, out.Files, from, dir) }
 	if adjust != nil {
 		adjust(&j)
 	}
-	if err := runspec.Write(dir, s.Test, s.Plan()); err != nil {
+	before := secretsOf(s, nil)
+	if err := runspec.Write(dir, masked.Test(s.Test, before.redactor()), s.Plan()); err != nil {
 		return out, err
 	}
 	var simulated time.Duration
@@ -47,17 +50,19 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 		return fmt.Sprintf("simulated %s so far; the run is its set-up, %s of load, and the final checks", simulated.Round(time.Second), time.Duration(s.Test.Time))
 	})
 	defer interrupt.Allow(ctx, interrupt.SaveTime)() // the simulation saves the run as it exits
-	j.Secret, j.Brief, j.UsualWork = s.Test.Exec == nil && secretsOf(s, nil).given, s.Test.Brief, r.UsualWork
+	j.Secret, j.Brief, j.UsualWork = s.Test.Exec == nil && before.given, s.Test.Brief, r.UsualWork
 	out, failed := r.runJob(ctx, j, func(now time.Duration) {
 		if live.Change(func() { simulated = now }); r.OnSimulated != nil {
 			r.OnSimulated(now)
 		}
 	})
 	live.End()
-	failed, err = secretsOf(s, out.Files).redact(dir, failed)
+	if failed != nil {
+		failed = secretsOf(s, out.Files).redactor().Error(failed)
+	}
 	dropHashes(out)
 	var recorded history.Test
-	if err = errors.Join(err, readJSON(filepath.Join(dir, history.TestFile), &recorded)); err == nil {
+	if err = readJSON(filepath.Join(dir, history.TestFile), &recorded); err == nil {
 		err = errors.Join(
 			history.WriteJSON(filepath.Join(dir, history.TestFile), runspec.WithIdentity(runspec.WithLoad(recorded, s.Test), s.Test)),
 			history.WriteJSON(filepath.Join(dir, history.SimulationFile), history.Simulation{

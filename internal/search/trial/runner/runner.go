@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"log/slog"
 	"maps"
 	"os"
@@ -25,7 +24,9 @@ import (
 	"rift/internal/base/cli/interrupt"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/shell"
+	"rift/internal/base/secret"
 	"rift/internal/base/usercache"
+	"rift/internal/history/masked"
 	"rift/internal/search/trial/judge"
 	"rift/internal/search/trial/runspec"
 	"rift/reports/store"
@@ -96,13 +97,12 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 	if err != nil {
 		return judge.Outcome{}, errors.Join(err, owner.Release())
 	}
-	failed := r.execute(ctx, prepared{s, shown}, owner.Tag, dir)
+	secrets := secretsOf(s, nil)
+	p := prepared{Spec: s, options: shown, secrets: secrets.forLogs(s)}
+	failed := secrets.redactor().Error(r.execute(ctx, p, owner.Tag, dir))
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
-	if err := extendReplay(dir, prepared{s, shown}); err != nil {
+	if err := extendReplay(dir, p); err != nil {
 		r.Log.Warn("could not update the command that replays the run", "error", err)
-	}
-	if failed, err = secretsOf(s, nil).redact(dir, failed); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		failed = errors.Join(failed, fmt.Errorf("remove secrets from %s: %w", dir, err))
 	}
 	release()
 	if err := owner.Release(); err != nil {
@@ -208,6 +208,7 @@ func (r Runner) copyImages(ctx context.Context, s harness.System, hosts harness.
 type prepared struct {
 	runspec.Spec
 	options map[string]string // for printed commands, with placeholders for secrets
+	secrets *secret.Redactor  // masks the files of a run on real nodes
 }
 
 // shown returns the test as commands may show it.
@@ -231,7 +232,7 @@ func keepInputs(dir string, s *prepared) error {
 // execute runs the test under the given tag, and records it in dir.
 func (r Runner) execute(ctx context.Context, s prepared, tag, dir string) error {
 	hosts, err := r.chooseHosts(ctx, harness.HostsOptions{
-		Tag: tag, Dir: dir, Data: filepath.Join(harness.DataRoot(), tag), Log: r.Log,
+		Tag: tag, Dir: dir, Data: filepath.Join(harness.DataRoot(), tag), Log: r.Log, Secrets: s.secrets,
 		Disk: harness.DiskOptions{Model: s.Test.Disk, DurableAfter: time.Duration(s.Test.DurableAfter)},
 	})
 	if err != nil {
@@ -262,7 +263,7 @@ func (r Runner) execute(ctx context.Context, s prepared, tag, dir string) error 
 	}
 	return harness.Run(ctx, harness.Spec{
 		Test: s.Test, Plan: plan, Main: s.Main(), Final: s.Final(), System: s.System, Hosts: hosts, Tag: tag, Dir: dir,
-		Log: r.Log, Observe: observe, Known: r.Known,
+		Log: r.Log, Observe: observe, Known: r.Known, Secrets: s.secrets,
 	})
 }
 
@@ -274,7 +275,7 @@ func (r Runner) writeDir(dir string, s *prepared, plan history.Plan) error {
 	if len(plan.Faults) > 0 {
 		s.Test.Replay = runspec.RanCommand(s.shown(), s.Program, filepath.Join(dir, history.RanFile))
 	}
-	if err := runspec.Write(dir, s.Test, plan); err != nil {
+	if err := runspec.Write(dir, masked.Test(s.Test, s.secrets), plan); err != nil {
 		return err
 	}
 	return r.pointLatest(dir)

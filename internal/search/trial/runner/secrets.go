@@ -2,35 +2,32 @@ package runner
 
 import (
 	"cmp"
-	"errors"
 	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 
 	"rift/checker"
+	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/sim/native"
 	"rift/internal/base/secret"
-	"rift/internal/search/trial/judge"
+	"rift/internal/history/exchange"
 	"rift/internal/search/trial/runspec"
 	"rift/internal/search/trial/suite"
 )
 
-// secretive is a system that has secrets.
+// secretive is a system whose options may be secrets.
 type secretive interface {
-	// Secrets returns the values that must not be stored.
-	Secrets(t history.Test) []string
 	// TakeSecrets removes secret options from a test, and returns all options as they may be shown.
-	TakeSecrets(t *history.Test) (shown map[string]string, err error)
+	TakeSecrets(t *history.Test, known secret.Set) (shown map[string]string, err error)
 }
 
 // takeSecrets removes the secrets from a test. It returns the options to show in commands.
 func takeSecrets(s *runspec.Spec) (shown map[string]string, err error) {
-	if system, ok := s.System.(secretive); ok {
-		return system.TakeSecrets(&s.Test)
+	if system, ok := s.System.(secretive); ok && len(s.Test.Options) > 0 {
+		return system.TakeSecrets(&s.Test, runspec.SecretsAround(s.System))
 	}
 	return s.Test.Options, nil
 }
@@ -49,9 +46,7 @@ func secretsOf(s runspec.Spec, files native.Files) (all secrets) {
 	if s.Test.OnWasm() { // such nodes see nothing of this machine
 		return all
 	}
-	if system, ok := s.System.(secretive); ok {
-		all.known = secret.Of(system.Secrets(s.Test)...)
-	} else if s.Test.Exec != nil {
+	if all.known = exchange.SecretsOf(s.System, s.Test); s.Test.Exec != nil {
 		all.known = suite.Secrets(*s.Test.Exec)
 	}
 	var own []string // the project's files on this machine
@@ -102,91 +97,22 @@ func secretsInFile(path, real string, mode fs.FileMode) secret.Set {
 	return secret.OfPath(path, real, mode)
 }
 
-// unmasked are the files and directories of a run that redact leaves alone. It masks all others, so
-// a new kind of file needs no rule.
-var unmasked = []string{
-	// A replay needs these as they are. They have placeholders for secrets, or else no free text.
-	history.TestFile, history.SystemFile, history.ProgramFile, history.ProgramsDir, history.SimulationFile,
-	history.PlanFile, history.PlanTextFile, history.RanFile, history.OpsFile, history.KnownPointsFile,
-	// These are not text. The first has only checksums of data, and the second is not kept.
-	history.CallsFile, native.TapeFile,
-}
-
-// redact removes the secrets from the directory of a finished run, and from the error with which it
-// has ended. Results and reports are derived from that directory afterwards.
-func (s secrets) redact(dir string, failed error) (redacted, err error) {
-	if len(s.known)+len(s.possible) == 0 {
-		return failed, nil
-	}
-	plain := s.redactor()
-	checked, err := forFiles(dir, plain)
-	return plain.Error(failed), errors.Join(err, redactTest(dir, plain), filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		skip := filepath.Dir(path) == filepath.Clean(dir) && slices.Contains(unmasked, e.Name())
-		switch {
-		case skip && e.IsDir():
-			return fs.SkipDir
-		case skip, !e.Type().IsRegular(), e.Name() == judge.OutcomesFile: // forFiles has masked that
-			return nil
-		}
-		return checked.File(path)
-	}))
-}
-
-// redactTest masks the parts of a run's test that only describe the run.
-func redactTest(dir string, secrets *secret.Redactor) error {
-	var t history.Test
-	path := filepath.Join(dir, history.TestFile)
-	if readJSON(path, &t) != nil { // the run has not begun
-		return nil
-	}
-	changed := false
-	mask := func(text string) string {
-		masked := secrets.Text(text)
-		changed = changed || masked != text
-		return masked
-	}
-	for _, texts := range []map[string]string{t.Launches, t.Subject, t.Unable} {
-		for name, text := range texts {
-			texts[name] = mask(text)
-		}
-	}
-	for i, c := range t.Checks {
-		t.Checks[i].Reads = mask(c.Reads)
-	}
-	if !changed {
-		return nil
-	}
-	return history.WriteJSON(path, t)
-}
-
-// forFiles returns the redactor for the files of a run, which does not change the run's result.
-func forFiles(dir string, plain *secret.Redactor) (_ *secret.Redactor, err error) {
-	var t history.Test
-	if _ = readJSON(filepath.Join(dir, history.TestFile), &t); t.Exec == nil { // or the run is not checked
-		return plain.Preserving(significant(t), nil), nil
-	}
-	run, unfinished := history.Load(dir)
-	if unfinished != nil || run.Test.Exec == nil {
-		run = &history.Run{Dir: dir, Test: t}
-	}
-	checked, outcomes := judge.BeforeMasking(run, plain)
-	if outcomes != nil {
-		err = os.WriteFile(filepath.Join(dir, judge.OutcomesFile), outcomes, 0o644)
-	}
-	return checked, err
+// forLogs returns the redactor for the files of a store's run, which does not change what the
+// checkers find in them.
+func (s secrets) forLogs(spec runspec.Spec) *secret.Redactor {
+	t := spec.Test
+	harness.Promise(spec.System, &t)
+	return s.redactor().Preserving(significant(t, harness.TraitsOf(spec.System).Invariants), nil)
 }
 
 // significant returns the patterns that the checkers look for in the logs of a store.
-func significant(t history.Test) (patterns []*regexp.Regexp) {
-	lines := slices.Concat(t.Stops, checker.DefaultExpectedLines())
+func significant(t history.Test, i history.Invariants) (patterns []*regexp.Regexp) {
+	lines := slices.Concat(t.Stops, checker.DefaultExpectedLines(), []string{i.Leader, i.Vote, i.Term, i.State})
 	for _, p := range slices.Concat(checker.DefaultLogPatterns(), checker.FatalLogPatterns(t.Fatal)) {
 		lines = append(lines, p.Regexp)
 	}
 	for _, line := range slices.Compact(slices.Sorted(slices.Values(lines))) {
-		if p, err := regexp.Compile(line); err == nil { // the checker reports an invalid one
+		if p, err := regexp.Compile(line); err == nil && line != "" { // the checker reports an invalid one
 			patterns = append(patterns, p)
 		}
 	}

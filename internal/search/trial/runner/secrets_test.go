@@ -12,12 +12,13 @@ import (
 
 func TestNoSecretStaysInARunsDirectory(t *testing.T) {
 	store := t.TempDir()
-	dir, path := filepath.Join(store, "run"), filepath.Join(t.TempDir(), "kv.yaml")
+	from, dir, path := t.TempDir(), filepath.Join(store, "run"), filepath.Join(t.TempDir(), "kv.yaml")
 	files := map[string]string{
-		path:                                    "image: kv\nredis: {password: hush-1}\noptions: {token: '', mode: a}\n",
-		filepath.Join(dir, "nodes", "n1.log"):   "started with hush-1 and hush-2",
-		filepath.Join(dir, "clients", "n1.log"): "hush-3\n",
-		filepath.Join(dir, history.HistoryFile): `{"error":"wrong password hush-1"}` + "\n",
+		path: "image: kv\nredis: {password: hush-1}\noptions: {token: '', mode: a, extra: ''}\n",
+		filepath.Join(filepath.Dir(path), "db.conf"): "password hush-4x7Q\n",
+		filepath.Join(from, "nodes", "n1.log"):       "started with hush-1 and hush-2",
+		filepath.Join(from, "clients", "n1.log"):     "hush-3\n",
+		filepath.Join(from, history.HistoryFile):     `{"error":"wrong password hush-1"}` + "\n",
 	}
 	for name, text := range files {
 		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
@@ -29,7 +30,7 @@ func TestNoSecretStaysInARunsDirectory(t *testing.T) {
 	}
 	t.Setenv("CLIENT_TOKEN", "hush-3")
 	s, err := runspec.New(runspec.Options{
-		System: path, Workload: "register", Nodes: 1, Concurrency: "1", Time: 1e9, OpTimeout: 1e9, Set: map[string]string{"token": "hush-2", "mode": "b"},
+		System: path, Workload: "register", Nodes: 1, Concurrency: "1", Time: 1e9, OpTimeout: 1e9, Set: map[string]string{"token": "hush-2", "mode": "b", "extra": "hush-4x7Q"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -38,11 +39,11 @@ func TestNoSecretStaysInARunsDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run := prepared{s, shown}
-	if err := (Runner{Store: store}).writeDir(dir, &run, s.Plan()); err != nil {
+	run := prepared{Spec: s, options: shown}
+	if err := keepMasked(s, nil, from, dir); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := secretsOf(s, nil).redact(dir, nil); err != nil {
+	if err := (Runner{Store: store}).writeDir(dir, &run, s.Plan()); err != nil {
 		t.Fatal(err)
 	}
 	if want := "--set mode=b --set 'token={secret:SET_TOKEN}'"; !strings.Contains(run.Test.Command, want) {

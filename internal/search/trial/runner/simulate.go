@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -144,13 +143,12 @@ func (r Runner) simulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 	if err != nil {
 		return made, err
 	}
-	p := prepared{s, shown}
+	p := prepared{Spec: s, options: shown}
 	if err := keepInputs(made.dir, &p); err != nil {
 		return made, err
 	}
 	made.faults, made.tape = len(s.Plan().Faults), new(tape.Tape)
-	out, err := r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.dir, Early: early, Tape: made.tape})
-	err = cmp.Or(err, made.takeTape())
+	out, err := r.simulateIn(ctx, p.Spec, sim.Spec{Program: program, Dir: made.dir, Early: early, Tape: made.tape}, made.openTape)
 	made.files, made.restored, made.secrets = out.Files, out.Restored, secretsOf(p.Spec, out.Files)
 	if _, missing := os.Stat(filepath.Join(made.dir, history.HistoryFile)); missing != nil && errors.Is(err, harness.ErrInterrupted) {
 		err = errors.New("interrupted before the simulation could save its history")
@@ -191,7 +189,7 @@ func (r Runner) Try(ctx context.Context, s runspec.Spec, world sim.Spec) (checke
 		return checker.Report{}, err
 	}
 	s.Test.Cluster, s.Unkept = history.Simulated, true
-	out, err := r.simulateIn(ctx, s, world)
+	out, err := r.simulateIn(ctx, s, world, nil)
 	if err != nil || out.KnownState {
 		return checker.Report{}, err
 	}
@@ -220,10 +218,10 @@ func ScratchDir() (string, error) {
 }
 
 // simulateIn runs a simulated test with the program and directory in world. The outcome is zero for
-// WebAssembly nodes.
-func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec) (out native.Outcome, err error) {
+// WebAssembly nodes, and adjust is only for the others; see simulateNative.
+func (r Runner) simulateIn(ctx context.Context, s runspec.Spec, world sim.Spec, adjust func(*native.Job)) (out native.Outcome, err error) {
 	if s.Test.Engine == history.Native {
-		return r.simulateNative(ctx, s, world.Dir, func(j *native.Job) { j.Taped = world.Tape != nil })
+		return r.simulateNative(ctx, s, world.Dir, adjust)
 	}
 	plan := s.Plan()
 	if err := runspec.Write(world.Dir, s.Test, plan); err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"debug/elf"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/usercache"
 	"rift/internal/search/trial/runspec"
 )
 
@@ -50,23 +52,24 @@ func (r Runner) runUntil(ctx context.Context, s runspec.Spec, run *history.Run, 
 	return out, libraries, nil
 }
 
-// Stop repeats a run of unmodified programs up to a stop, and saves the state of its nodes in the
-// run directory.
-func (r Runner) Stop(ctx context.Context, s runspec.Spec, run *history.Run, stop native.Stop) (err error) {
-	if stop.Dir, err = filepath.Abs(filepath.Join(run.Dir, fmt.Sprintf("stopped-%.6fs", stop.At.Seconds()))); err == nil {
-		err = os.RemoveAll(stop.Dir)
-	}
+// Stop repeats a run of unmodified programs up to a stop, and saves the state of its nodes. Their
+// memory and files have their secrets, so that state goes to a private directory in the user's
+// cache, and not among the results, which people share.
+func (r Runner) Stop(ctx context.Context, s runspec.Spec, run *history.Run, stop native.Stop) error {
+	stops := usercache.Dir("stopped")
+	usercache.RemoveUnused(stops)
+	dir, err := filepath.Abs(run.Dir)
 	if err != nil {
 		return err
+	}
+	stop.Dir = filepath.Join(stops, fmt.Sprintf("%s-%.6fs", filepath.Base(dir), stop.At.Seconds()))
+	if err := errors.Join(os.RemoveAll(stop.Dir), os.MkdirAll(stop.Dir, 0o700)); err != nil {
+		return fmt.Errorf("create a directory for the nodes' state: %w", err)
 	}
 	out, libraries, err := r.runUntil(ctx, s, run, stop)
 	if err != nil {
-		return err
+		return errors.Join(err, os.RemoveAll(stop.Dir))
 	}
-	if err := os.Chmod(stop.Dir, 0o700); err != nil {
-		return err
-	}
-	fmt.Fprintln(r.Err, "rift: note: the nodes' files and memory are saved with any secrets in them; remove them before you share the run")
 	fmt.Fprintf(r.Out, "stopped at %.6f s; the directory of each node in %s has its files (data), "+
 		"the last system calls and the open descriptors (threads.txt), and its core files\n", out.StoppedAt.Seconds(), stop.Dir)
 	for i, c := range out.Cores {

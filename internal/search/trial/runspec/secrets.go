@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/harness"
 	"rift/internal/base/lists"
 	"rift/internal/base/secret"
 	"rift/internal/systemfile"
@@ -46,7 +47,9 @@ func (k *kept) reveal(dir string) error {
 	return nil
 }
 
-// secretsAround returns the secrets of the environment, and of the files that a system may read.
+// SecretsAround returns the secrets of the environment, and of the files that a system may read.
+func SecretsAround(s harness.System) secret.Set { return secretsAround(fileOf(s)) }
+
 func secretsAround(f systemfile.File) secret.Set {
 	var files []string
 	if IsSystemFile(f.Path) {
