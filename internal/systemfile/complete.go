@@ -52,6 +52,7 @@ func (r *reader) complete(d *document) File {
 	r.testTemplates(&f)
 	r.vary(&f)
 	r.variables(&f)
+	r.addImported(&f)
 	slices.Sort(f.Warnings)
 	f.Warnings = slices.Compact(f.Warnings)
 	return f

@@ -16,6 +16,7 @@ import (
 
 	"rift/internal/base/cli/nearest"
 	"rift/internal/base/cli/usage"
+	"rift/internal/base/secret"
 	"rift/internal/base/textfile"
 	"rift/internal/base/yamlconf"
 	"rift/internal/systemfile/builtin"
@@ -99,6 +100,7 @@ type reader struct {
 	files      map[string]string // the path of each template, by field
 	incomplete bool              // see Incomplete
 	program    string            // see ReadWith
+	imported   secret.Set        // the variables that the file takes from the environment
 }
 
 func newReader(path string) *reader {

@@ -10,7 +10,9 @@ import (
 
 	"github.com/agnivade/levenshtein"
 
+	"rift/internal/base/cli/nearest"
 	"rift/internal/base/lists"
+	"rift/internal/base/secret"
 	"rift/internal/base/yamlconf"
 )
 
@@ -37,7 +39,11 @@ func Expand(text string, variables map[string]string) (string, error) {
 
 // unknownVariable returns the error for a variable that does not exist.
 func unknownVariable(found string, allowed []string) error {
-	return fmt.Errorf("unknown variable %s%s; write $$ for a literal dollar sign", found, yamlconf.Hint(strings.Trim(found, "${}"), allowed))
+	name := strings.Trim(found, "${}")
+	if secret.IsName(name) && name == VariableFor(name) && nearest.Name(name, allowed) == "" {
+		return fmt.Errorf("unknown variable %s; set it in the environment, or write $$ for a literal dollar sign", found)
+	}
+	return fmt.Errorf("unknown variable %s%s; write $$ for a literal dollar sign", found, yamlconf.Hint(name, allowed))
 }
 
 // unknownVariables returns the variables in text that are not allowed, and their lines, from 0.
@@ -148,7 +154,8 @@ func (r *reader) variables(f *File) {
 		}
 		r.checkVariables(yamlconf.Join(at, "address"), addressVariables(), role.Address)
 		for _, name := range slices.Sorted(maps.Keys(role.Env)) {
-			r.checkVariables(yamlconf.Join(at, "env", name), known, role.Env[name])
+			own := slices.Index(known, name) // an entry cannot use itself, but a variable of its name
+			r.checkVariables(yamlconf.Join(at, "env", name), slices.Concat(known[:own], known[own+1:]), role.Env[name])
 		}
 		for _, to := range slices.Sorted(maps.Keys(role.Files)) {
 			r.checkVariables(yamlconf.Join(at, "files", to), known, to)
@@ -226,7 +233,9 @@ func (r *reader) checkVariables(field string, allowed []string, texts ...string)
 	for _, text := range texts {
 		found, _ := unknownVariables(text, allowed)
 		for _, name := range found {
-			r.Errorf(field, "%v", unknownVariable(name, allowed))
+			if !r.imports(name) {
+				r.Errorf(field, "%v", unknownVariable(name, allowed))
+			}
 		}
 	}
 }
@@ -240,7 +249,9 @@ func (r *reader) template(field string, allowed []string, text string) {
 	}
 	found, lines := unknownVariables(text, allowed)
 	for i, name := range found {
-		r.Add(yamlconf.Error{Path: file, Line: lines[i] + 1, Field: "", Text: unknownVariable(name, allowed).Error()})
+		if !r.imports(name) {
+			r.Add(yamlconf.Error{Path: file, Line: lines[i] + 1, Field: "", Text: unknownVariable(name, allowed).Error()})
+		}
 	}
 }
 
