@@ -149,6 +149,21 @@ func (s *Store) ComposeFile() string {
 	return s.write("store.yaml", "compose: compose.yaml\nclients: store\n"+client)
 }
 
+// KubernetesFile is like SystemFile, for a pod that mounts one of the directories from its machine,
+// which must share /etc with this one. The image only has to exist. It also returns that directory.
+func (s *Store) KubernetesFile(image string, readOnly bool) (file, mounted string) {
+	program, err := os.ReadFile(filepath.Join(s.Project, "store"))
+	s.must(err)
+	bin, mounted := s.makeDir("/etc", 0), filepath.Dir(s.config)
+	s.must(os.WriteFile(filepath.Join(bin, "store"), program, 0o755))
+	s.write("pod.yaml", fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: store, labels: {app: store}}, spec: {
+  containers: [{name: store, image: %q, command: [/bin/store, %s, %s], volumeMounts: [
+    {name: bin, mountPath: /bin, readOnly: true}, {name: data, mountPath: %[2]s}, {name: host, mountPath: %[4]s, readOnly: %t}]}],
+  volumes: [{name: bin, hostPath: {path: %s}}, {name: data, emptyDir: {}}, {name: host, hostPath: {path: %[4]s}}]}}`,
+		image, s.volume, s.targets(), mounted, readOnly, bin))
+	return s.write("store.yaml", "kubernetes: {manifests: pod.yaml, pods: {app: store}}\nnodes: 1\n"+client), mounted
+}
+
 // CheckTried requires the latest run's log to show that the store has tried each directory, and has
 // written to its volume. If it sees the machine's files, it must have changed them in its own view.
 func (s *Store) CheckTried(seesFiles bool) {

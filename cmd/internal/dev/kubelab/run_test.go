@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"rift/cmd/internal/e2e"
+	"rift/harness/careless"
 	"rift/harness/history"
 )
 
@@ -108,8 +111,6 @@ func TestRefusals(t *testing.T) {
 	} {
 		l.refuses(want, args...)
 	}
-	l.refuses("could change the files in /var/tmp/canary", system("---\n{apiVersion: v1, kind: Pod, metadata: {name: kv}, spec: {"+
-		"containers: [{name: a, image: rift, volumeMounts: [{name: v, mountPath: /v}]}], volumes: [{name: v, hostPath: {path: /var/tmp/canary}}]}}"))
 	const claim = "---\n{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-kv-a-0}, " +
 		"spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
 	l.kubectl("create", "--filename", l.file("claim.yaml", claim))
@@ -118,6 +119,21 @@ func TestRefusals(t *testing.T) {
 	l.refuses("faults may only hit pods that the run creates", chart)
 	l.kubectl("label", "namespace", l.namespace, "pod-security.kubernetes.io/enforce=baseline")
 	l.refuses("must allow the agent's privileged pods")
+}
+
+func TestACarelessStoreLeavesTheMachineUnchanged(t *testing.T) {
+	const image = "localhost/pause:1"
+	l := newLab(t)
+	store := careless.New(t, 0)
+	file, mounted := store.KubernetesFile(image, false)
+	l.refuses("could change the files in "+mounted, file, "--nodes", "1")
+
+	file, _ = store.KubernetesFile(image, true)
+	l.rift(0, store.Results, file, "--nodes", "1", "--workload", "durability", "--time", "3s")
+	store.CheckTried(false)
+	if log := e2e.Read(t, filepath.Join(store.Results, "latest/nodes/n1.log")); !strings.Contains(log, "remove in "+mounted+": Read-only file system") {
+		t.Errorf("the store has not reached the machine's directory:\n%s", log)
+	}
 }
 
 func (l lab) refuses(want string, args ...string) {
