@@ -66,7 +66,7 @@ func (c *config) found(ctx context.Context) error {
 	if c.caFile != "" {
 		to.TLS = node.TLS{Cert: c.certFile, Key: c.keyFile, PeerCA: c.caFile}
 	}
-	if path := lastValue(c.flagsOf(c.founder()), "join-token-file"); path != "" {
+	if path := c.flag(c.founder(), "join-token-file"); path != "" {
 		token, err := os.ReadFile(path)
 		if err != nil {
 			return fmt.Errorf("read the join token: %w", err)
@@ -77,20 +77,6 @@ func (c *config) found(ctx context.Context) error {
 		return fmt.Errorf("found the cluster: %w", err)
 	}
 	return nil
-}
-
-// lastValue returns the value that a node's command line gives to a flag, or "" if there is none.
-func lastValue(args []string, flag string) (value string) {
-	for i, arg := range args {
-		switch name, given, joined := strings.Cut(arg, "="); {
-		case name != "-"+flag && name != "--"+flag:
-		case joined:
-			value = given
-		case i+1 < len(args):
-			value = args[i+1]
-		}
-	}
-	return value
 }
 
 // foundIfWaiting founds the cluster if the configured leader reports that it belongs to none.
