@@ -130,7 +130,7 @@ func (s *Soak) size(r *ledger.Run) int64 {
 	return total
 }
 
-// diskUsage sums up the blocks of a run directory. A link to the user's program takes none. But the
+// diskUsage sums up the blocks of a run directory. A program that runs share takes none. But the
 // saved files of a failed simulation count in full, since a CI artifact does not keep hard links.
 func diskUsage(dir string) (total int64) {
 	const blockSize = 512

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// digests has a knownDigest for the path of each large file. A search runs the same programs many
-// times.
+// digests has a knownDigest for each large file, by its size and time, which all links to it share. A
+// search runs the same programs many times.
 var digests sync.Map
 
 type knownDigest struct {
@@ -34,7 +34,8 @@ func digestOf(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if known, ok := digests.Load(path); ok && known.(knownDigest).matches(info) {
+	key := [2]int64{info.Size(), info.ModTime().UnixNano()}
+	if known, ok := digests.Load(key); ok && known.(knownDigest).matches(info) {
 		return known.(knownDigest).sum, nil
 	}
 	keep := info.Size() >= large && time.Since(info.ModTime()) > settled
@@ -44,7 +45,7 @@ func digestOf(path string) (string, error) {
 	}
 	sum := hex.EncodeToString(hash.Sum(nil))
 	if keep {
-		digests.Store(path, knownDigest{info, sum})
+		digests.Store(key, knownDigest{info, sum})
 	}
 	return sum, nil
 }

@@ -4,23 +4,18 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"rift/harness/history"
 	"rift/internal/base/cli/usage"
-	"rift/internal/base/secret"
 )
-
-// maxCopied is the max size in bytes of a program that is copied into a run directory.
-const maxCopied = 8 << 20
 
 // maxScript is the max size in bytes of a file that is treated as a script.
 const maxScript = 256 << 10
 
-// KeepProgram records the --bin program in t and saves it in the run directory, as a hard link or,
-// if it is small, as a copy. If program is empty, it only clears t.Program.
+// KeepProgram records the --bin program in t and saves it in the run directory. If program is
+// empty, it only clears t.Program.
 func KeepProgram(dir, program string, t *history.Test) error {
 	t.Program = nil
 	if program == "" {
@@ -35,7 +30,7 @@ func KeepProgram(dir, program string, t *history.Test) error {
 		return fmt.Errorf("--bin: %w", err)
 	}
 	t.Program = &history.Program{Path: path, SHA256: sum}
-	if err := keepFile(path, filepath.Join(dir, history.ProgramFile), nil); err != nil {
+	if err := keepFile(dir, *t.Program, filepath.Join(dir, history.ProgramFile), nil); err != nil {
 		return fmt.Errorf("--bin: %w", err)
 	}
 	return nil
@@ -47,26 +42,6 @@ func absolute(path string) string {
 		return abs
 	}
 	return path
-}
-
-// keepFile saves a program as a hard link, which takes no space, or as a copy if it is small.
-// Scripts are always copied, because they are often edited in place. One with a secret is left out.
-func keepFile(path, to string, secrets secret.Set) error {
-	info, err := os.Stat(path)
-	if err != nil || hasSecret(path, append(secret.InEnvironment().Known.Generated(), secrets...)) {
-		return err
-	}
-	if file, err := filepath.EvalSymlinks(path); err == nil && info.Size() > maxScript && os.Link(file, to) == nil {
-		return nil
-	}
-	if info.Size() > maxCopied {
-		return nil
-	}
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(to, b, info.Mode().Perm()|0o700)
 }
 
 // testedProgram returns the program for rerunning a run: the given one, or else an identical copy

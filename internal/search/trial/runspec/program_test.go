@@ -1,6 +1,7 @@
 package runspec
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -53,4 +54,34 @@ func TestARunIsMadeAgainWithItsProgram(t *testing.T) {
 	try("another", "another", "")
 	run.Test.Command = "rift run --system etcd"
 	try("", "", "")
+}
+
+func TestRunsKeepAProgramThatIsOverwrittenInPlace(t *testing.T) {
+	store, bin := t.TempDir(), filepath.Join(t.TempDir(), "kv")
+	write := func(text string) {
+		t.Helper()
+		if err := os.WriteFile(bin, []byte(strings.Repeat(text, maxScript)), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("one")
+	var kept []string
+	runs := []*history.Run{{Dir: filepath.Join(store, "1")}, {Dir: filepath.Join(store, "2")}}
+	for _, run := range runs {
+		lastCopies.Clear() // as in another process
+		if err := errors.Join(os.Mkdir(run.Dir, 0o755), KeepProgram(run.Dir, bin, &run.Test)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("two")
+	for _, run := range runs {
+		program, err := testedProgram(run, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		kept = append(kept, program)
+	}
+	if kept[0] == kept[1] || !SameFile(kept[0], kept[1]) {
+		t.Errorf("the runs do not share their copies: %q", kept)
+	}
 }

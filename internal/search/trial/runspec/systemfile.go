@@ -123,8 +123,9 @@ func KeepSystem(dir string, s harness.System, t *history.Test) error {
 			return fmt.Errorf("save the programs of %s: %w", k.File.Name, err)
 		}
 		if !slices.ContainsFunc(k.Programs, func(p history.Program) bool { return p.Path == *path }) {
-			k.Programs = append(k.Programs, history.Program{Path: *path, SHA256: sum})
-			if err := keepFile(*path, keptPath(dir, k.Programs[len(k.Programs)-1]), secrets); err != nil {
+			p := history.Program{Path: *path, SHA256: sum}
+			k.Programs = append(k.Programs, p)
+			if err := keepFile(dir, p, keptPath(dir, p), secrets); err != nil {
 				return fmt.Errorf("save the programs of %s: %w", k.File.Name, err)
 			}
 		}

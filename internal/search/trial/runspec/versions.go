@@ -116,7 +116,7 @@ func KeepVersions(dir string, t history.Test) error {
 		if len(copiesOf(dir, p)) > 0 {
 			continue
 		}
-		if err := keepFile(p.Path, keptPath(dir, p), nil); err != nil {
+		if err := keepFile(dir, p, keptPath(dir, p), nil); err != nil {
 			return fmt.Errorf("save another version of %s: %w", t.System, err)
 		}
 	}
