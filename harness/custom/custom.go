@@ -147,8 +147,8 @@ func (s *System) Bugs() []harness.Bug { return nil }
 func (s *System) Options() []history.Option {
 	var options []history.Option
 	for _, o := range s.file.Options {
-		if slices.Contains(s.file.Given.Values(), strings.TrimSpace(o.Default)) { // it is not the file's to show
-			o.Default = ""
+		if o.IsSecret(o.Default) || slices.Contains(s.file.Given.Values(), strings.TrimSpace(o.Default)) {
+			o.Default = "" // lists of options are printed
 		}
 		options = append(options, history.Option{Name: o.Name, Usual: o.Default, Allowed: o.Allowed, Doc: o.Doc})
 	}

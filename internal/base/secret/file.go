@@ -11,7 +11,10 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"unicode"
 	"unicode/utf8"
+
+	"rift/internal/base/lists"
 )
 
 // secretPath matches the usual places of credentials.
@@ -130,13 +133,30 @@ func OfFile(path, content string, mode fs.FileMode) (s Set) {
 		if Is(name, value) || isUnusual(value) && (name != "" || !strings.Contains(value, " ") && !frameLine.MatchString(value)) {
 			s.Add(name, value)
 		}
-		for _, word := range generatedIn(value) {
+		words := generatedIn(value)
+		if named && name == "" && !commentOut.MatchString(line) {
+			words = append(words, fieldsOfAccount(value)...)
+		}
+		for _, word := range words {
 			if len(s) < maxScanned {
 				s.Add(name, word)
 			}
 		}
 	}
 	return s
+}
+
+// fieldsOfAccount returns the fields that may be the password in a line of a table of accounts.
+func fieldsOfAccount(line string) []string {
+	const shortest = 8
+	fields := strings.FieldsFunc(line, func(c rune) bool { return c == ':' || unicode.IsSpace(c) })
+	if len(fields) > maxJoined || sentence.MatchString(line) {
+		return nil
+	}
+	fields = lists.Map(fields, func(field string) string { return strings.Trim(field, `"'`) })
+	return lists.Filter(fields, func(field string) bool {
+		return len(field) >= shortest && (isPasswordLike(field) || onlyLettersOrDigits.MatchString(field) && len(fields) > 1)
+	})
 }
 
 // StandIn returns what a replay uses in place of a value of some length that it lacks. A program

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"rift/internal/base/lists"
 )
 
 var (
@@ -57,6 +59,8 @@ func IsPlain(name, value string) bool {
 var (
 	privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----.*?-----END [A-Z ]*PRIVATE KEY(?: BLOCK)?-----`)
 	commentOut = regexp.MustCompile(`(?m)^[ \t]*(#|//|;|-- ).*$`)
+	// directive matches a line that looks like a comment, but is for a preprocessor.
+	directive = regexp.MustCompile(`^[ \t]*#(![a-z]|define\s)`)
 	// account matches a user's name with a password, in a flag or a variable.
 	account = regexp.MustCompile(`(?i)(?:(?:^|\s)-u[ =]|--[\w-]*user |(?:user(?:name|info)?|login|account)=)["']?[A-Za-z][\w.@-]*:([^\s"'/][^\s"']*)`)
 	// Each of these matches a password or a token that has no name, but a well-known place.
@@ -96,6 +100,17 @@ func hasHint(text string) bool {
 	return slices.ContainsFunc(hints, func(hint string) bool { return strings.Contains(lower, hint) }) || os.Getenv(SecretsVariable) != ""
 }
 
+// isComment reports whether a line is a comment in the usual formats.
+func isComment(line string) bool {
+	line = line[:min(len(line), maxLine)]
+	return commentOut.MatchString(line) && !directive.MatchString(line)
+}
+
+// isFormer reports whether a password in a comment is probably a real one. Most are examples.
+func isFormer(value string) bool {
+	return !isProse(value) && (isGenerated(value) || isPasswordLike(value) && !madeUp.MatchString(value) && !strings.ContainsAny(value, "<>[]`"))
+}
+
 // maxScanned limits the secrets that are taken from one text, since each slows down all redaction.
 const maxScanned = 500
 
@@ -111,7 +126,7 @@ func (s *Set) Scan(source, text string) {
 	for line := range strings.Lines(text) {
 		switch {
 		case !hasHint(line):
-		case commentOut.MatchString(line):
+		case isComment(line):
 			comments.WriteString(line)
 		default:
 			active.WriteString(line)
@@ -124,8 +139,7 @@ func (s *Set) Scan(source, text string) {
 	if filepath.Ext(source) == ".csv" {
 		named = append(scanColumns(text), named...)
 	}
-	// Most passwords in comments are examples.
-	former := Set(scanUnnamed(source, comments.String())).Generated()
+	former := lists.Filter(scanUnnamed(source, comments.String()), func(one Secret) bool { return isFormer(one.Value) })
 	limit := len(*s) + maxScanned
 	for _, one := range slices.Concat(named, scanUnnamed(source, active.String()), former, scanUnnamed(source, unquoted.String())) {
 		if len(*s) < limit {

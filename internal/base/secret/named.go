@@ -100,10 +100,8 @@ func scanSettings(source, text string) (found []Secret) {
 				continue
 			}
 			seen[start] = true
-			// Most passwords in comments are examples.
-			isComment := commentOut.MatchString(line[:min(len(line), maxLine)])
 			for _, value := range s.values(m) {
-				if value = Credential(strings.TrimSpace(value)); s.accepts(m, value) && (!isComment || isGenerated(value) && !isProse(value)) {
+				if value = Credential(strings.TrimSpace(value)); s.accepts(m, value) && (!isComment(line) || isFormer(value)) {
 					found = append(found, Secret{Name: m.name, Value: value})
 				}
 			}

@@ -16,7 +16,7 @@ var syntaxes = []string{
 	`<NAME>VALUE</NAME>`, "<NAME>\n  VALUE\n</NAME>", `<NAME><![CDATA[VALUE]]></NAME>`, `<NAME kind="plain">VALUE</NAME>`, `<user name="me" NAME="VALUE"/>`,
 	`<entry key="NAME">VALUE</entry>`, `<add key="NAME" value="VALUE"/>`, "<key>NAME</key>\n<string>VALUE</string>", "- name: NAME\n  value: VALUE",
 	`kv --NAME VALUE --port 1`, "kv --NAME \\\n  VALUE", `["--NAME", "VALUE"]`, `echo "NAME VALUE" >>kv.conf`, `printf 'port 1\nNAME VALUE\n'`,
-	`host=db NAME=VALUE user=me`, `Server=db;NAME=VALUE;`, `user me NAME VALUE`,
+	`host=db NAME=VALUE user=me`, `Server=db;NAME=VALUE;`, `user me NAME VALUE`, `#!define NAME "VALUE"`,
 }
 
 func TestANamedPasswordIsFoundInAnySyntax(t *testing.T) {
@@ -36,20 +36,22 @@ func TestANamedPasswordIsFoundInAnySyntax(t *testing.T) {
 
 func TestAPasswordIsMaskedAsTheProgramReadsIt(t *testing.T) {
 	for text, read := range map[string]string{
-		`password = "a\"b\\c91x"`:               `a"b\c91x`,
-		`password = 'it''s mine'`:               "it's mine",
-		`password = 'C:\x91\'`:                  `C:\x91\`,
-		`<password>a&amp;b&lt;91x</password>`:   "a&b<91x",
-		"wpa_passphrase=correct horse battery":  "correct horse battery",
-		"password: (w3ird;{one}":                "(w3ird;{one}",
-		"password = $Ecret91x":                  "$Ecret91x",
-		"password = #Ecret91x":                  "#Ecret91x",
-		"auth_pass a;b(91)x":                    "a;b(91)x",
-		"stats auth admin:Cobalt91Meadow":       "Cobalt91Meadow",
-		"AUTH=admin/Cobalt91Meadow":             "Cobalt91Meadow",
-		`password "Cobalt91Meadow@read,add"`:    "Cobalt91Meadow",
-		`define('DB_PASSWORD', 'Cobalt91Mead')`: "Cobalt91Mead",
-		"machine db login me password sw0rdf":   "sw0rdf",
+		`password = "a\"b\\c91x"`:                `a"b\c91x`,
+		`password = 'it''s mine'`:                "it's mine",
+		`password = 'C:\x91\'`:                   `C:\x91\`,
+		`<password>a&amp;b&lt;91x</password>`:    "a&b<91x",
+		"wpa_passphrase=correct horse battery":   "correct horse battery",
+		"password: (w3ird;{one}":                 "(w3ird;{one}",
+		"password = $Ecret91x":                   "$Ecret91x",
+		"password = #Ecret91x":                   "#Ecret91x",
+		"# password = Zoppw!9-fbi*_K":            "Zoppw!9-fbi*_K",
+		`#!define URL "mysql://me:swordfish@db"`: "swordfish",
+		"auth_pass a;b(91)x":                     "a;b(91)x",
+		"stats auth admin:Cobalt91Meadow":        "Cobalt91Meadow",
+		"AUTH=admin/Cobalt91Meadow":              "Cobalt91Meadow",
+		`password "Cobalt91Meadow@read,add"`:     "Cobalt91Meadow",
+		`define('DB_PASSWORD', 'Cobalt91Mead')`:  "Cobalt91Mead",
+		"machine db login me password sw0rdf":    "sw0rdf",
 	} {
 		var s Set
 		s.Scan("kv.conf", text+"\n")

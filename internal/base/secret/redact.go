@@ -25,9 +25,9 @@ type Redactor struct {
 }
 
 // Redactor returns a Redactor for the set's secrets, or nil if there are none. It also redacts the
-// individual lines of multi-line secrets, what a quoted secret stands for, a password that is joined
-// to a user's name, both ends of a token that was shortened, and the start of any secret before an
-// ellipsis.
+// individual lines of multi-line secrets, secrets with and without escapes or within base64, a
+// password that is joined to a user's name, both ends of a token that was shortened, and the start
+// of any secret before an ellipsis.
 func (s Set) Redactor() *Redactor {
 	if len(s) == 0 {
 		return nil
@@ -40,7 +40,9 @@ func (s Set) Redactor() *Redactor {
 			}
 		}
 		if strings.Contains(one.Value, "\n") {
-			all.Scan(one.Name, one.Value)
+			for _, inside := range OfFile(one.Name, one.Value, 0o644) {
+				all.Add(inside.Name, inside.Value)
+			}
 		}
 		for _, decoded := range unescaped(one.Value) {
 			all.Add(one.Name, decoded)
@@ -53,6 +55,13 @@ func (s Set) Redactor() *Redactor {
 		if decoded, err := base64.StdEncoding.DecodeString(one.Value); err == nil && utf8.Valid(decoded) {
 			_, password, _ := strings.Cut(string(decoded), ":")
 			all.Add(one.Name, password)
+		}
+	}
+	for _, one := range all { // an error quotes a response, which may itself have quoted the secret
+		for range 2 {
+			quoted := strconv.Quote(one.Value)
+			one.Value = quoted[1 : len(quoted)-1]
+			all.Add(one.Name, one.Value)
 		}
 	}
 	const partLength, elidedLength = 12, 4
@@ -74,7 +83,25 @@ func (s Set) Redactor() *Redactor {
 			forms = append(forms, f)
 		}
 	}
+	for _, one := range s {
+		if strengthOf(one.Value) != weak && !one.ordinary {
+			forms = append(forms, withinBase64(one.Value)...)
+		}
+	}
 	return &Redactor{forms: forms}
+}
+
+// withinBase64 returns the forms of a value in the base64 encoding of a longer text, such as the
+// header of basic authentication. They lack the characters that also depend on that text.
+func withinBase64(value string) (forms []form) {
+	const shortest = 8
+	for before := range 3 {
+		encoded := base64.RawStdEncoding.EncodeToString([]byte(strings.Repeat(" ", before) + value))
+		if own := encoded[(8*before+5)/6 : 8*(before+len(value))/6]; len(own) >= shortest {
+			forms = append(forms, form{text: own, strength: distinctive})
+		}
+	}
+	return forms
 }
 
 // joined matches what separates a password from a user's name or permissions in the same value.

@@ -1,10 +1,13 @@
 package secret
 
 import (
+	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -169,5 +172,31 @@ func TestASecretThatIsCutOffIsMasked(t *testing.T) {
 		if text := value[:5] + " is a word"; r.Text(text) != text {
 			t.Errorf("got %s", r.Text(text))
 		}
+	}
+}
+
+func TestASecretIsMaskedWhenItIsQuotedOrEncoded(t *testing.T) {
+	for _, value := range []string{`Qw7"x&z9Lk`, `Qw7\x<z9Lk`, "Qw7é\tz9Lk"} {
+		r := Of(value).Redactor()
+		for _, text := range []string{strconv.Quote(value), strconv.Quote(strconv.Quote(value))} {
+			record, _ := json.Marshal(map[string]string{"error": text})
+			if got := r.Record(string(record)); strings.Contains(got, "z9Lk") {
+				t.Errorf("got %s", got)
+			}
+		}
+		for _, user := range []string{"a:", "ab:", "abc:"} {
+			header := base64.StdEncoding.EncodeToString([]byte(user + value))
+			if got := r.Text(header); strings.Count(got, "*") < len(value) {
+				t.Errorf("%s became %s", header, got)
+			}
+		}
+	}
+}
+
+func TestThePasswordsInASecretFileAreMasked(t *testing.T) {
+	r := Of("# client server secret\nann * kjtsatvwkcj *\nmail.example.org:bob:Trljbn7Qcg42\n\"eve\" * \"Zoppw!9-fbi\"\n").Redactor()
+	const want = "client of mail.example.org: *********** ************ ***********"
+	if got := r.Text("client of mail.example.org: kjtsatvwkcj Trljbn7Qcg42 Zoppw!9-fbi"); got != want {
+		t.Errorf("got %s", got)
 	}
 }

@@ -31,6 +31,18 @@ func (r *Redactor) Writer(f *os.File) io.WriteCloser {
 	return &writer{secrets: r, file: f, records: hasRecords(f.Name())}
 }
 
+// Stream is like [Redactor.Append] for text that goes to any writer. Close leaves that writer open.
+func (r *Redactor) Stream(to io.Writer) io.WriteCloser {
+	if r == nil {
+		return unclosed{to}
+	}
+	return &writer{secrets: r, file: unclosed{to}}
+}
+
+type unclosed struct{ io.Writer }
+
+func (unclosed) Close() error { return nil }
+
 // Content masks the whole content of a file, as [Redactor.Append] would.
 func (r *Redactor) Content(path string, content []byte) []byte {
 	return r.lines(content, hasRecords(path))

@@ -31,6 +31,7 @@ import (
 	"rift/internal/base/cli/usage"
 	"rift/internal/base/lists"
 	"rift/internal/base/scratch"
+	"rift/internal/base/secret"
 	"rift/internal/history/exchange"
 	"rift/internal/prose"
 	"rift/internal/search/trial/runner"
@@ -158,7 +159,7 @@ func (a app) clientAt(ctx context.Context, o clientFlags) (err error) {
 			return err
 		}
 	}
-	return a.useClient(ctx, &s, o)
+	return a.useClient(ctx, &s, o, runner.RedactorFor(s.Nodes[0].System, s.Test))
 }
 
 // clientImage obtains the image in which the client of a system file runs, if it does.
@@ -225,12 +226,18 @@ func (a app) useCluster(ctx context.Context, spec harness.Spec, o clientFlags) e
 				s.Nodes = append(s.Nodes, clientcheck.Node{Node: n, System: spec.System})
 			}
 		}
-		return errors.Join(a.useClient(ctx, &s, o), s.End())
+		return errors.Join(a.useClient(ctx, &s, o, spec.Secrets), s.End())
 	})
 }
 
-// useClient checks the client, or executes the operations on standard input.
-func (a app) useClient(ctx context.Context, s *clientcheck.Session, o clientFlags) error {
+// useClient checks the client, or executes the operations on standard input. It masks the secrets in
+// all that it prints.
+func (a app) useClient(ctx context.Context, s *clientcheck.Session, o clientFlags, secrets *secret.Redactor) (err error) {
+	ctx = secret.NewContext(ctx, secrets)
+	out, errs := secrets.Stream(a.Out), secrets.Stream(a.Err)
+	defer func(out, errs io.Writer) { a.Out, a.Err = out, errs }(a.Out, a.Err)
+	defer func() { err = secrets.Error(errors.Join(err, out.Close(), errs.Close())) }()
+	a.Out, a.Err = out, errs
 	if o.check {
 		return a.checkClient(ctx, s, o.test)
 	}

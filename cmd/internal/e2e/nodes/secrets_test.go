@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -140,4 +142,18 @@ func TestAKilledRunInContainersLeavesNoSecret(t *testing.T) {
 	e2e.NeedCluster(t)
 	defer e2e.Expect(t, e2e.ExitValid, "", "cleanup")
 	killAtRandom(t, 1, append([]string{"run", "--cluster", "docker"}, shortRun...)...)
+}
+
+func TestTheClientAndTheListPrintNoSecret(t *testing.T) {
+	const token = "Hush7Option4Zq"
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "cannot log in with "+token, http.StatusServiceUnavailable)
+	}))
+	defer server.Close()
+	file := e2e.File(t, "kv.yaml", "program: /bin/true\nport: 1\noptions: {admin-password: "+token+"}\nhttp: {read: GET /$KEY, write: {put: /$KEY, body: $VALUE}}\n")
+	printed := e2e.Expect(t, e2e.ExitInvalid, "cannot log in with ***", "client", file, "--check", "--at", server.Listener.Addr().String()) +
+		e2e.Expect(t, e2e.ExitValid, "admin-password", "list", file)
+	if planted.MatchString(printed) {
+		t.Errorf("rift has printed a secret:\n%s", printed)
+	}
 }

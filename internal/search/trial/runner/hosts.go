@@ -14,7 +14,6 @@ import (
 	"rift/harness/history"
 	"rift/internal/base/cli/interrupt"
 	"rift/internal/base/cli/usage"
-	"rift/internal/search/trial/runspec"
 )
 
 // Clusters lists the values of --cluster. auto means docker if it is available, and otherwise
@@ -90,7 +89,7 @@ func (r Runner) Scratch(ctx context.Context, s harness.System, t history.Test) (
 	if err := os.MkdirAll(filepath.Join(dir, history.NodesDir), 0o755); err != nil {
 		return harness.Spec{}, nil, errors.Join(err, done())
 	}
-	secrets := secretsOf(runspec.Spec{System: s, Test: t}, nil).redactor()
+	secrets := RedactorFor(s, t)
 	hosts, err := r.chooseHosts(ctx, harness.HostsOptions{
 		Tag: owner.Tag, Dir: dir, Data: data, Log: r.Log, Secrets: secrets,
 		Disk: harness.DiskOptions{Model: t.Disk, DurableAfter: time.Duration(t.DurableAfter)},

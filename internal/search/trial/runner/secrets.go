@@ -78,6 +78,11 @@ func secretsOf(s runspec.Spec, files native.Files) (all secrets) {
 // redactor returns a redactor for all the secrets.
 func (s secrets) redactor() *secret.Redactor { return slices.Concat(s.known, s.possible).Redactor() }
 
+// RedactorFor returns a redactor for the secrets of a system whose nodes are real.
+func RedactorFor(s harness.System, t history.Test) *secret.Redactor {
+	return secretsOf(runspec.Spec{System: s, Test: t}, nil).redactor()
+}
+
 // RedactorOf returns a redactor for the secrets of a command that has run on this machine.
 func RedactorOf(run *history.Run) *secret.Redactor {
 	files := make(native.Files)
