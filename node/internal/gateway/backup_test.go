@@ -37,6 +37,34 @@ func restoreGroups(t *testing.T, paths []string) option {
 	return inFrontOfGroups(false, restoreNode(t, "meta", paths[0]), restoreNode(t, "g1", paths[1]), restoreNode(t, "g2", paths[2]))
 }
 
+// wantMismatch starts a gateway, which must fail because the groups do not fit together.
+func wantMismatch(t *testing.T, groups option, want string) {
+	t.Helper()
+	c := node.DefaultGatewayConfig()
+	c.HTTPAddr, c.JoinToken = "127.0.0.1:0", joinToken
+	groups(&c)
+	running := must(node.StartGateway(c, nodetest.Host(), nodetest.Logger(t)))
+	defer serve(t, running).stop()
+	select {
+	case err := <-running.Failed():
+		if !kv.HasCode(err, kv.CodeClusterMismatch) || !strings.Contains(err.Error(), want) {
+			t.Error(err)
+		}
+	case <-testContext(t).Done():
+		t.Error("the gateway keeps running")
+	}
+}
+
+func TestFreshTokenWorksOnceARestoredDeploymentIsReady(t *testing.T) {
+	t.Parallel()
+	groups, _ := shards(t, false)
+	root, _ := startGateway(t, groups).enableAuth()
+	root.expect("PUT /v1/kv/a apple")
+	g := startGateway(t, restoreGroups(t, root.backUpGroups()))
+	g.token = decode[struct{ Token string }](g, `POST /v1/auth/token {"user":"root","password":"pw"}`).Token
+	g.expect("GET /v1/kv/a", "apple")
+}
+
 func TestBackupsAroundAMove(t *testing.T) {
 	t.Parallel()
 	groups, _ := shards(t, false)
@@ -69,19 +97,7 @@ func TestBackupsAroundAMove(t *testing.T) {
 	}
 
 	t.Run("no group has the shard", func(t *testing.T) {
-		c := node.DefaultGatewayConfig()
-		c.HTTPAddr, c.JoinToken = "127.0.0.1:0", joinToken
-		restoreGroups(t, []string{after[0], after[1], before[2]})(&c)
-		running := must(node.StartGateway(c, nodetest.Host(), nodetest.Logger(t)))
-		serve(t, running)
-		select {
-		case err := <-running.Failed():
-			if !kv.HasCode(err, kv.CodeClusterMismatch) || !strings.Contains(err.Error(), "g2 lacks keys of its shard 1") {
-				t.Error(err)
-			}
-		case <-testContext(t).Done():
-			t.Error("the gateway keeps running")
-		}
+		wantMismatch(t, restoreGroups(t, []string{after[0], after[1], before[2]}), "g2 lacks keys of its shard 1")
 	})
 	t.Run("the backups match", func(t *testing.T) {
 		g := startGateway(t, restoreGroups(t, after))

@@ -43,6 +43,9 @@ const drainTimeout = 5 * time.Second
 // checkWait is how long a starting gateway waits for the check of the groups.
 const checkWait = time.Second
 
+// copyWait is how long a starting gateway waits for the groups to adopt the users and roles.
+const copyWait = 3 * time.Second
+
 // A Gateway is a running gateway.
 type Gateway struct {
 	config Config
@@ -110,7 +113,8 @@ func (g *Gateway) connect() {
 	}
 	o := c.Shards
 	o.JoinToken, o.Bugs, o.Dial, o.Logger = c.JoinToken, c.Bugs, g.dial, g.logger
-	g.home, g.controller = g.follow("meta", func() []string { return o.Meta }), control.New(o)
+	g.controller = control.New(o)
+	g.home = g.follow("meta", func() []string { return o.Meta })
 	g.running.Go(g.control)
 }
 
@@ -124,6 +128,7 @@ func (g *Gateway) control() {
 		g.fail(err)
 		return
 	}
+	g.copyAuth()
 	g.router = &router.Router{Controller: g.controller, Redirected: g.metrics.redirects.Inc, WatchGap: g.hasBug(bugWatchGap)}
 	for _, name := range g.controller.Map().GroupNames() {
 		g.router.Groups = append(g.router.Groups, g.follow(name, func() []string {
@@ -154,9 +159,23 @@ func (g *Gateway) checkGroups() error {
 	}
 }
 
+// copyAuth gives the groups the current users and roles, so that they accept the tokens of a
+// restored metadata group. A group that is down gets its copy later, from the controller.
+func (g *Gateway) copyAuth() {
+	ctx, cancel := context.WithTimeout(g.ctx, copyWait)
+	defer cancel()
+	if err := g.controller.SyncAuth(ctx); err != nil {
+		g.logger.Warn("could not copy the users and roles yet", "reason", err)
+	}
+}
+
 // follow returns a group whose leader is tracked in the background.
 func (g *Gateway) follow(name string, seeds func() []string) *upstream.Group {
-	group := upstream.NewGroup(name, seeds()[0], g.client)
+	var check upstream.Check
+	if g.sharded() {
+		check = func(ctx context.Context, address string) error { return g.controller.CheckNode(ctx, name, address) }
+	}
+	group := upstream.NewGroup(name, seeds()[0], g.client, check)
 	g.running.Go(func() { group.Run(g.ctx, seeds) })
 	return group
 }

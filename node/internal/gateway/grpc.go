@@ -39,7 +39,7 @@ type grpcProxy struct {
 // all others. Stop waits for calls in flight until its context ends.
 func (g *Gateway) serveGRPC(l net.Listener) (rest net.Listener, stop func(context.Context)) {
 	p := &grpcProxy{Gateway: g}
-	p.nodes = upstream.NewGRPCClient(g.config.ID, func(address string) (*grpc.ClientConn, error) { return grpccodec.Dial(address, g.dial) })
+	p.nodes = upstream.NewGRPCClient(g.config.ID, g.dialGRPC)
 	p.methods = p.nodeMethods()
 	if g.sharded() {
 		p.addBroadcastMethods()
@@ -55,6 +55,21 @@ func (g *Gateway) serveGRPC(l net.Listener) (rest net.Listener, stop func(contex
 		defer context.AfterFunc(ctx, server.Stop)()
 		server.GracefulStop()
 	}
+}
+
+// dialGRPC returns a channel to a node. Each of its connections must pass the check.
+func (g *Gateway) dialGRPC(address string, check upstream.Check) (*grpc.ClientConn, error) {
+	return grpccodec.Dial(address, func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := g.dial(ctx, address)
+		if err != nil || check == nil {
+			return conn, err
+		}
+		if err := check(ctx, address); err != nil {
+			conn.Close()
+			return nil, err
+		}
+		return conn, nil
+	})
 }
 
 // handle serves any call, counts it, and translates its error.

@@ -82,6 +82,7 @@ type conn struct {
 	in       *bufio.Reader
 	out      *bufio.Writer
 	lastUsed time.Time
+	checked  bool // the node has passed a Check
 }
 
 // NewClient returns a client for the gateway with an ID.
@@ -115,8 +116,8 @@ func (c *Client) forget(address string) {
 }
 
 // do sends a request to one node, once.
-func (c *Client) do(ctx context.Context, address string, r *Request) (*Response, error) {
-	cn, err := c.connect(ctx, address)
+func (c *Client) do(ctx context.Context, address string, r *Request, check Check) (*Response, error) {
+	cn, err := c.connectChecked(ctx, address, check)
 	if err != nil {
 		return nil, err
 	}
@@ -147,8 +148,8 @@ func (c *Client) do(ctx context.Context, address string, r *Request) (*Response,
 }
 
 // open is like do, but returns any response with its body unread. The connection ends with ctx.
-func (c *Client) open(ctx context.Context, address string, r *Request) (*http.Response, error) {
-	cn, err := c.connect(ctx, address)
+func (c *Client) open(ctx context.Context, address string, r *Request, check Check) (*http.Response, error) {
+	cn, err := c.connectChecked(ctx, address, check)
 	if err != nil {
 		return nil, err
 	}
@@ -181,6 +182,20 @@ func (c *Client) send(ctx context.Context, cn *conn, r *Request) (*http.Response
 		return nil, err
 	}
 	return http.ReadResponse(cn.in, out)
+}
+
+// connectChecked is like connect, but checks the node once for each connection.
+func (c *Client) connectChecked(ctx context.Context, address string, check Check) (*conn, error) {
+	cn, err := c.connect(ctx, address)
+	if err != nil || check == nil || cn.checked {
+		return cn, err
+	}
+	if err := check(ctx, address); err != nil {
+		cn.Close()
+		return nil, kv.Definite(kv.CodeNoLeader, "the node at %s has not shown that it has the group's data: %v", address, err)
+	}
+	cn.checked = true
+	return cn, nil
 }
 
 // connect returns an idle connection to a node, or a new one.

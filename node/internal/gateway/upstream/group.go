@@ -25,11 +25,17 @@ type Group struct {
 	Name string
 
 	client  *Client
+	verify  Check
 	target  atomic.Pointer[target]
 	status  atomic.Pointer[Status]
 	suspect chan struct{} // has an element if a request has failed since the last check
 	led     time.Time     // when a leader last answered quickly; only Run uses it
 }
+
+// A Check returns an error unless the node at an address may get a group's requests. It runs after
+// a connection is made, and before its first request. If another process takes the address, the
+// connection breaks, so no request reaches a node that has not passed. A nil Check accepts all.
+type Check func(ctx context.Context, address string) error
 
 // A target is the node that gets a group's requests.
 type target struct {
@@ -39,8 +45,8 @@ type target struct {
 }
 
 // NewGroup returns a group that sends its requests to an address until Run finds a better one.
-func NewGroup(name, address string, c *Client) *Group {
-	g := &Group{Name: name, client: c, suspect: make(chan struct{}, 1)}
+func NewGroup(name, address string, c *Client, check Check) *Group {
+	g := &Group{Name: name, client: c, verify: check, suspect: make(chan struct{}, 1)}
 	g.choose(&Status{address: address})
 	return g
 }
@@ -94,7 +100,7 @@ func Pause(ctx context.Context, attempt int) bool {
 // Do sends a request by the rules of Try.
 func (g *Group) Do(ctx context.Context, r *Request) (response *Response, err error) {
 	err = g.Try(ctx, r.ReadOnly, func(ctx context.Context, address string) error {
-		response, err = g.client.do(ctx, address, r)
+		response, err = g.client.do(ctx, address, r, g.verify)
 		return err
 	})
 	return response, err
@@ -113,7 +119,7 @@ func (g *Group) Call(ctx context.Context, r *Request, answer any) error {
 // ctx ends, and need not be closed.
 func (g *Group) Open(ctx context.Context, r *Request) (response *http.Response, err error) {
 	err = g.Try(ctx, false, func(ctx context.Context, address string) error {
-		response, err = g.client.open(ctx, address, r)
+		response, err = g.client.open(ctx, address, r, g.verify)
 		return err
 	})
 	return response, err

@@ -20,7 +20,7 @@ import (
 // A GRPCClient speaks gRPC with nodes, over one connection to each.
 type GRPCClient struct {
 	id   string
-	dial func(address string) (*grpc.ClientConn, error)
+	dial func(address string, check Check) (*grpc.ClientConn, error)
 
 	mu    sync.Mutex
 	conns map[string]*grpc.ClientConn
@@ -33,8 +33,9 @@ type Call struct {
 	ReadOnly       bool // it may be sent again after an unknown outcome
 }
 
-// NewGRPCClient returns a client for the gateway with an ID.
-func NewGRPCClient(id string, dial func(address string) (*grpc.ClientConn, error)) *GRPCClient {
+// NewGRPCClient returns a client for the gateway with an ID. Dial must apply the check to each
+// network connection that it makes.
+func NewGRPCClient(id string, dial func(address string, check Check) (*grpc.ClientConn, error)) *GRPCClient {
 	return &GRPCClient{id: id, dial: dial, conns: map[string]*grpc.ClientConn{}}
 }
 
@@ -47,11 +48,11 @@ func (c *GRPCClient) Close() {
 	}
 }
 
-func (c *GRPCClient) conn(address string) (*grpc.ClientConn, error) {
+func (c *GRPCClient) conn(address string, check Check) (*grpc.ClientConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.conns[address] == nil {
-		conn, err := c.dial(address)
+		conn, err := c.dial(address, check)
 		if err != nil {
 			return nil, notSent(address, err)
 		}
@@ -73,7 +74,7 @@ func outgoing(ctx context.Context, pairs ...string) context.Context {
 // of etcd.
 func (c *GRPCClient) Invoke(ctx context.Context, g *Group, call Call) error {
 	return g.Try(outgoing(ctx, rpc.LocalKey, c.id), call.ReadOnly, func(ctx context.Context, address string) error {
-		conn, err := c.conn(address)
+		conn, err := c.conn(address, g.verify)
 		if err != nil {
 			return err
 		}
@@ -96,7 +97,7 @@ func (c *GRPCClient) Invoke(ctx context.Context, g *Group, call Call) error {
 // Stream opens a stream to a group's leader. It ends with ctx.
 func (c *GRPCClient) Stream(ctx context.Context, g *Group, method string) (stream grpc.ClientStream, err error) {
 	err = g.Try(outgoing(ctx), false, func(ctx context.Context, address string) error {
-		conn, err := c.conn(address)
+		conn, err := c.conn(address, g.verify)
 		if err != nil {
 			return err
 		}

@@ -141,6 +141,6 @@ func (g *Group) ask(ctx context.Context, address, target string, answer any) boo
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	response, err := g.client.do(ctx, address, Get(target))
+	response, err := g.client.do(ctx, address, Get(target), nil)
 	return err == nil && json.Unmarshal(response.Body, answer) == nil
 }

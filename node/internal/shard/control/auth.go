@@ -41,7 +41,11 @@ func (c *Controller) SyncAuth(ctx context.Context) error {
 	if err != nil || len(p.Encoded) == 0 {
 		return err
 	}
-	return eachGroup(c.Map(), func(g shard.Group) error {
+	m, err := c.Refresh(ctx) // fails if a blank cluster has replaced the metadata group
+	if err != nil {
+		return err
+	}
+	return eachGroup(m, func(g shard.Group) error {
 		_, err := c.client.step(ctx, g, shard.Step{Action: shard.SetPolicy, Policy: p})
 		return err
 	})

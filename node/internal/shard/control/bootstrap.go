@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"net/http"
 
 	"rift/internal/base/sched"
 	"rift/node/internal/kv"
@@ -10,6 +11,9 @@ import (
 
 // warnEvery is how many failures of background work share one warning.
 const warnEvery = 20
+
+// setupKey is the key with which a metadata group records that it has begun to set up a deployment.
+const setupKey = "_rift/setup"
 
 // Bootstrap reads the map. If there is none, it founds the deployment with the options' layout. It
 // waits for groups that are not up yet, and fails if the options do not fit the deployment.
@@ -41,10 +45,34 @@ func (c *Controller) found(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := c.beginSetup(ctx, m); err != nil {
+		return err
+	}
 	for _, g := range m.Groups {
 		if _, err := c.client.step(ctx, g, shard.Step{Action: shard.Assign, Hash: m.Hash, Spans: m.Spans(g.Name)}); err != nil {
 			return err
 		}
 	}
 	return c.store(ctx, m, 0)
+}
+
+// beginSetup writes setupKey if no group is assigned yet, and otherwise requires that key. So a
+// controller can finish the setup that another has left, but a blank metadata group cannot take
+// the place of a lost one.
+func (c *Controller) beginSetup(ctx context.Context, m *shard.Map) error {
+	for _, g := range m.Groups {
+		err := c.client.do(ctx, g, call{method: http.MethodGet, target: "/v1/group", linearizable: true})
+		if hasCode(err, kv.CodeClusterMismatch) {
+			continue
+		}
+		if err == nil {
+			err = c.callMeta(ctx, call{method: http.MethodGet, target: "/v1/kv/" + setupKey})
+		}
+		if hasCode(err, kv.CodeKeyNotFound) {
+			return kv.Definite(kv.CodeClusterMismatch,
+				"group %s belongs to a deployment, but the metadata group has no shard map; %s", g.Name, restoreAdvice)
+		}
+		return err
+	}
+	return c.callMeta(ctx, call{method: http.MethodPut, target: "/v1/kv/" + setupKey, in: m.GroupNames()})
 }

@@ -15,6 +15,9 @@ import (
 // checkPause is the time between two tries to reach all groups for a check.
 const checkPause = time.Second
 
+// restoreAdvice ends the errors about groups that do not fit together.
+const restoreAdvice = "restore all groups from backups that 'node verify' accepts together"
+
 // A survey is the map, and the ownership of each of its groups.
 type survey struct {
 	*shard.Map
@@ -27,6 +30,9 @@ func (c *Controller) CheckGroups(ctx context.Context) error {
 	var last survey
 	for {
 		now, err := c.survey(ctx)
+		if hasCode(err, kv.CodeClusterMismatch) { // a group is blank
+			return mismatch(kv.ErrorOf(err).Message)
+		}
 		if err != nil {
 			if !sched.Sleep(ctx, checkPause) {
 				return ctx.Err()
@@ -38,11 +44,35 @@ func (c *Controller) CheckGroups(ctx context.Context) error {
 		}
 		// A move may advance between the reads of a survey. Two equal surveys show a single moment.
 		if reflect.DeepEqual(now, last) {
-			return kv.Definite(kv.CodeClusterMismatch,
-				"the groups do not match the shard map: %v; restore all groups from backups that 'node verify' accepts together", err)
+			return mismatch(err.Error())
 		}
 		last = now
 	}
+}
+
+func mismatch(reason string) error {
+	return kv.Definite(kv.CodeClusterMismatch, "the groups do not match the shard map: %s; %s", reason, restoreAdvice)
+}
+
+// CheckNode returns an error unless the node at an address has the data of a group. A blank cluster
+// would serve any key, as one without shards does. The node needs no leader.
+func (c *Controller) CheckNode(ctx context.Context, group, address string) error {
+	ctx, cancel := context.WithTimeout(ctx, maxTries*firstTimeout)
+	defer cancel()
+	if group == metaName {
+		token, _ := c.token.Load().(string)
+		err := c.client.send(ctx, address, call{method: http.MethodGet, target: "/v1/kv/" + shard.MapKey + "?consistency=serializable", token: token})
+		if hasCode(err, kv.CodeUnauthenticated, kv.CodeTokenExpired, kv.CodePermissionDenied) {
+			return nil // a blank cluster has no users
+		}
+		return err
+	}
+	var o shard.Ownership
+	err := c.client.send(ctx, address, call{method: http.MethodGet, target: "/v1/group", out: &o})
+	if err == nil && o.Group != group {
+		return kv.Definite(kv.CodeClusterMismatch, "this is group %s, not %s", o.Group, group)
+	}
+	return err
 }
 
 // survey reads the map and the ownerships, each linearizably.

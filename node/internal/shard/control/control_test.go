@@ -2,8 +2,10 @@ package control_test
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
+	"net"
 	"net/http/httptest"
 	"strings"
 	"sync"
@@ -43,6 +45,40 @@ func TestOthersFinishTheMoveOfACrashedController(t *testing.T) {
 			t.Fatalf("after a crash at %s: map %+v, target %+v, source %+v", last, m, got, refused)
 		}
 		source, target = target, source
+	}
+}
+
+// A crashingConn calls crash in place of sending the write that has a text.
+type crashingConn struct {
+	net.Conn
+	text  string
+	crash func()
+}
+
+func (c crashingConn) Write(b []byte) (int, error) {
+	if strings.Contains(string(b), c.text) {
+		c.crash()
+		return 0, net.ErrClosed
+	}
+	return c.Conn.Write(b)
+}
+
+func TestOthersFinishTheSetupOfACrashedController(t *testing.T) {
+	t.Parallel()
+	d := deploy(t, nil)
+	for _, next := range []string{"PUT /v1/kv/_rift/setup", `"group":"g1"`, `"group":"g2"`, "PUT /v1/kv/_rift/shards"} {
+		ctx, crash := context.WithCancel(t.Context())
+		o := d.options
+		o.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := d.options.Dial(ctx, address)
+			return crashingConn{conn, next, crash}, err
+		}
+		if err := control.New(o).Bootstrap(ctx); !errors.Is(err, context.Canceled) {
+			t.Fatalf("before %s: %v", next, err)
+		}
+	}
+	if err := d.run(t.Context(), nil).CheckGroups(t.Context()); err != nil {
+		t.Error(err)
 	}
 }
 
