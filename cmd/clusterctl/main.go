@@ -96,7 +96,7 @@ func (a *app) root() *cobra.Command {
 		Long: `Clusterctl runs a replicated key-value store on this machine, with one process for each node in a YAML file.
 
 Exit codes: 0 success; 1 failure, with no effect on the data; 2 a change may or may not have happened; 64 invalid
-arguments or configuration. "clusterctl status" exits with 0 only if all nodes respond and one is the leader.`,
+arguments or configuration. "clusterctl status" exits with 0 only if all nodes respond as one cluster with a leader.`,
 		Example: `  clusterctl start -c config.yaml
   clusterctl put greeting "good morning"
   clusterctl get greeting --node node3

@@ -18,7 +18,9 @@ func (a *app) restoreCommand() *cobra.Command {
 		Short: "Create a new cluster from a backup",
 		Long: `Restore writes a backup's data to the node that the configuration names as leader. "clusterctl start" then starts that
 node as a new cluster, and the others join it. No node may have data, so first stop all nodes and move each
-data_dir/ALIAS/data away. Old tokens are not valid in the new cluster; see docs/node/data.md for other differences.`,
+data_dir/ALIAS/data away. Old tokens are not valid in the new cluster; see docs/node/data.md for other differences.
+
+With shards, the data is in data_dir/GROUP/ALIAS/data. Restore every group, each with --cluster GROUP.`,
 		Example: `  clusterctl restore kv.backup
   clusterctl start`,
 		Args: exactly("FILE"),
@@ -57,6 +59,11 @@ func (a *app) restore(c *config, r node.Restoration) error {
 	about, err := node.Restore(r, to, node.LocalHost(), slog.New(slog.DiscardHandler))
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
+	}
+	if c.deployment != nil { // a group that is not restored must not be founded
+		if err := c.deployment.markFounded(); err != nil {
+			return err
+		}
 	}
 	_, err = fmt.Fprintf(a.out, "%s: restored %d keys at revision %d, in the new cluster %s\n", founder.alias, about.Keys, about.Revision, about.Cluster)
 	return err

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"rift/internal/base/atomicfile"
+	"rift/internal/base/sched"
 )
 
 // probeTimeout is the timeout for requests that a node serves locally.
@@ -27,10 +26,11 @@ func (a *app) startCommand() *cobra.Command {
 		Short: "Start the nodes, and wait until they are ready",
 		Long: `Start launches all nodes in the configuration, or the named ones, and waits until each can serve reads and writes. The
 first start founds the cluster on the node named as leader, and the others join. Later, nodes that have data keep it,
-and a node that has lost its data joins again. The nodes keep running after clusterctl exits.
+and a node that has lost its data joins again. Start founds nothing while a node at a configured address belongs to a
+cluster, or accepts connections without responding. The nodes keep running after clusterctl exits.
 
-A node is never started twice: without names, running nodes are skipped, and naming a running node is an error. If a
-node does not become ready, the error quotes its log.
+A node is never started twice. Without names, start only waits for the nodes that are running. It exits with 1 if a named
+node is running, or if all nodes are. If a node that it started does not become ready, the error quotes its log.
 
 With --supervise, clusterctl keeps running and restarts nodes that exit without "clusterctl stop". The delay starts at
 half a second and doubles each time, up to a minute. An interrupt stops the supervisor, but not the nodes.`,
@@ -42,11 +42,8 @@ half a second and doubles each time, up to a minute. An interrupt stops the supe
 		RunE: a.withConfig(func(c *cobra.Command, config *config, names []string) error {
 			ctx, cancel := context.WithTimeout(c.Context(), timeout)
 			defer cancel()
-			if !supervise && config.sharded() {
-				return a.startDeployment(ctx, config, names)
-			}
 			if !supervise {
-				return a.start(ctx, config, names)
+				return a.startAndWait(ctx, config, names)
 			}
 			if err := a.startParts(ctx, config, names); err != nil {
 				return err
@@ -57,6 +54,56 @@ half a second and doubles each time, up to a minute. An interrupt stops the supe
 	timeoutFlag(c, &timeout, 30*time.Second, "how long to wait for the nodes to become ready")
 	c.Flags().BoolVar(&supervise, "supervise", false, "keep running, and restart nodes that exit")
 	return c
+}
+
+// startAndWait starts the named nodes. Without names, it starts those that do not run, and also
+// waits for the others.
+func (a *app) startAndWait(ctx context.Context, c *config, names []string) error {
+	start := a.start
+	if c.sharded() {
+		start = a.startDeployment
+	}
+	running := slices.DeleteFunc(c.whole().replicas, func(r replica) bool { pid, _ := r.pid(); return pid == 0 })
+	if err := start(ctx, c, names); err != nil || len(names) > 0 {
+		return err
+	}
+	errs := make([]error, len(running))
+	var waiting sync.WaitGroup
+	for i, r := range running {
+		waiting.Go(func() { errs[i] = c.partOf(r).client(probeTimeout).awaitRunning(ctx, r) })
+	}
+	waiting.Wait()
+	return errors.Join(errs...)
+}
+
+// awaitRunning waits until a node that was already running is ready, or has exited.
+func (c *client) awaitRunning(ctx context.Context, r replica) error {
+	for {
+		// The last probe must outlast ctx, to give the node's own reason.
+		reason := c.joined(context.WithoutCancel(ctx), r)
+		if reason == nil {
+			return nil
+		}
+		if pid, _ := r.pid(); pid == 0 || !sched.Sleep(ctx, readyPause) {
+			return fmt.Errorf("%s: was already running, but is not ready: %w\n  see %s", r.alias, reason, r.logFile())
+		}
+	}
+}
+
+// joined is like ready, for a node whose cluster has been founded. A node without data does not
+// know that, so its own error would suggest founding another.
+func (c *client) joined(ctx context.Context, r replica) error {
+	if r.gateway {
+		return c.ready(ctx, r)
+	}
+	status, err := c.status(ctx, r)
+	switch {
+	case err != nil:
+		return err
+	case status.Term == 0:
+		return errors.New("the node has no data, and waits for the cluster's leader to admit it; a majority of the nodes must be running")
+	}
+	return c.ready(ctx, r)
 }
 
 // startMissing starts those of the nodes that do not run. Unlike start, it returns nil if all run.
@@ -116,7 +163,7 @@ func (a *app) start(ctx context.Context, c *config, names []string) error {
 	if c.sharded() {
 		return a.launch(ctx, c, program, nodes)
 	}
-	isNew, err := c.isNew()
+	isNew, err := c.isNew(ctx)
 	if err != nil {
 		return err
 	}
@@ -125,7 +172,7 @@ func (a *app) start(ctx context.Context, c *config, names []string) error {
 			return err
 		}
 	}
-	if err := c.markFounded(); err != nil {
+	if err := errors.Join(c.markFounded(), c.markDeployment()); err != nil {
 		return err
 	}
 	return a.launch(ctx, c, program, nodes)
@@ -202,7 +249,7 @@ func (a *app) launch(ctx context.Context, c *config, program string, nodes []rep
 			continue
 		}
 		fmt.Fprintf(a.out, "%s: started as process %d\n", r.alias, l.process.pid)
-		waiting.Go(func() { errs[i] = l.await(ctx, func() error { return client.ready(ctx, r) }) })
+		waiting.Go(func() { errs[i] = l.await(ctx, func() error { return client.joined(ctx, r) }) })
 	}
 	waiting.Wait()
 	for i, r := range nodes {
@@ -234,7 +281,7 @@ func (c *config) flagsOf(r replica) []string {
 // joinFrom returns the addresses at which a node asks to join, the leader of the configuration
 // first. That node has none while the cluster is new, since the others do not run yet.
 func (c *config) joinFrom(r replica) []string {
-	if _, err := os.Stat(c.foundedFile()); r.alias == c.leader && errors.Is(err, fs.ErrNotExist) {
+	if r.alias == c.leader && !c.isMarked() {
 		return nil
 	}
 	var addresses []string

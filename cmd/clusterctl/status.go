@@ -31,6 +31,8 @@ type nodeStatus struct {
 	Applied uint64   `json:"applied"`
 	Alarms  []string `json:"alarms,omitempty"` // where space runs out
 	Problem string   `json:"problem,omitempty"`
+
+	cluster string // its ID; "" if the node knows none
 }
 
 func (s nodeStatus) answers() bool { return s.Problem == "" }
@@ -41,7 +43,7 @@ func (a *app) statusCommand() *cobra.Command {
 		Short: "Show the nodes and the leader",
 		Long: `Status shows each node's process, addresses, state, known leader, term and last applied log entry. A node is silent if
 its process is running but does not respond, and down if it has no process. The exit code is 0 only if all nodes
-respond and one is the leader.`,
+respond, none belongs to another cluster, and one is the leader.`,
 		Example: `  clusterctl status
   clusterctl status --json | jq -r .leader`,
 		Args: exactly(),
@@ -80,6 +82,9 @@ func (c *config) status(ctx context.Context) (clusterStatus, error) {
 			problems = append(problems, fmt.Errorf("%s: %s", n.Alias, n.Problem))
 		}
 	}
+	if err := checkOneCluster(nodes); err != nil {
+		problems = append(problems, err)
+	}
 	switch {
 	case leader != "" || c.sharded(): // gateways have none
 	case c.deployment != nil:
@@ -88,6 +93,21 @@ func (c *config) status(ctx context.Context) (clusterStatus, error) {
 		problems = append(problems, errors.New("no node is the leader"))
 	}
 	return clusterStatus{len(problems) == 0, leader, nodes}, errors.Join(problems...)
+}
+
+// checkOneCluster returns an error if the nodes report different cluster IDs.
+func checkOneCluster(nodes []nodeStatus) error {
+	ids := map[string]bool{}
+	var members []string
+	for _, n := range nodes {
+		if n.cluster != "" {
+			ids[n.cluster], members = true, append(members, n.Alias+" to "+n.cluster)
+		}
+	}
+	if len(ids) > 1 {
+		return fmt.Errorf("the nodes belong to different clusters: %s", strings.Join(members, ", "))
+	}
+	return nil
 }
 
 func (a *app) printStatus(s clusterStatus) error {
@@ -153,6 +173,7 @@ func (r replica) status(ctx context.Context, c *client) nodeStatus {
 		return s
 	}
 	s.State, s.Leader, s.Term, s.Applied, s.Alarms = answer.State, answer.Leader.ID, answer.Term, answer.AppliedIndex, answer.Alarms
+	s.cluster = answer.Cluster
 	return s
 }
 
