@@ -61,6 +61,12 @@ func TestRights(t *testing.T) {
 	fails(ann.Revoke(ctx, empty))(t, denied)
 	fails(ann.Put(ctx, "w", "", clientv3.WithLease(empty)))(t, denied)
 	must(root.Put(ctx, "w", "", clientv3.WithLease(empty)))(t)
+	attach := clientv3.OpPut("x", "", clientv3.WithLease(empty)) // a private key could block the owner
+	fails(ann.Do(ctx, attach))(t, denied)
+	fails(ann.Txn(ctx).Then(attach).Commit())(t, denied)
+	own := must(ann.Grant(ctx, 600))(t).ID
+	must(ann.Put(ctx, "y", "", clientv3.WithLease(own)))(t)
+	must(ann.Put(ctx, "z", "", clientv3.WithLease(own)))(t)
 	must(ann.Revoke(ctx, empty))(t) // she may write all of its keys
 	fails(ann.UserGrantRole(ctx, "ann", "root"))(t, denied)
 	fails(ann.UserGet(ctx, "root"))(t, denied)

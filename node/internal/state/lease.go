@@ -137,15 +137,16 @@ func noLease(id string) *kv.Error {
 // lease, renew it or attach a key to it, a user must be allowed to write all of its keys.
 //
 // That proves nothing if the lease has no keys yet, or in a group of shards, which cannot see the
-// keys in other groups. There the user must also own the lease, or have access to every key.
+// keys in other groups. There the user must also own the lease, or have access to every key. The
+// same holds everywhere for attaching a key, since a private key would lock the owner out.
 
 // permitLeases returns a refusal unless a user may use the leases that a command names.
 func (s *State) permitLeases(who *auth.Claims, c *command.Command) *auth.Refusal {
 	switch c.Op {
 	case command.OpLease:
-		return s.permitLease(who, command.ParseID(c.Key))
+		return s.permitLease(who, command.ParseID(c.Key), false)
 	case command.OpPut:
-		return s.permitLease(who, c.Lease)
+		return s.permitLease(who, c.Lease, true)
 	case command.OpOnce:
 		_, write := c.Attempted()
 		return s.permitLeases(who, write)
@@ -161,7 +162,8 @@ func (s *State) permitLeases(who *auth.Claims, c *command.Command) *auth.Refusal
 	return nil
 }
 
-func (s *State) permitLease(who *auth.Claims, id uint64) *auth.Refusal {
+// permitLease returns a refusal unless a user may renew or revoke a lease, or attach a key to it.
+func (s *State) permitLease(who *auth.Claims, id uint64, attach bool) *auth.Refusal {
 	if id == 0 || s.Auth.Allow(who, auth.Write, "", "") == nil {
 		return nil
 	}
@@ -172,7 +174,7 @@ func (s *State) permitLease(who *auth.Claims, id uint64) *auth.Refusal {
 	if !allowed { // the key is not named, since the user may not read it either
 		return &auth.Refusal{Reason: auth.PermissionDenied, Message: "the lease has keys that this user may not write"}
 	}
-	if kept, ok := s.record(leaseRecord, command.FormatID(id)); ok && (empty || s.Shards != nil) {
+	if kept, ok := s.record(leaseRecord, command.FormatID(id)); ok && (attach || empty || s.Shards != nil) {
 		if owner := readLease(kept).owner; owner != "" && (who == nil || who.User != owner) {
 			return &auth.Refusal{Reason: auth.PermissionDenied, Message: "the lease belongs to another user"}
 		}
