@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -259,24 +260,34 @@ func forKnownHosts(address string, next http.Handler) http.Handler {
 
 func (a *app) syncConflictsCommand(o *syncOptions) *cobra.Command {
 	var forget bool
+	var show string
 	c := &cobra.Command{
-		Use:     "conflicts",
-		Short:   "List the changes that lost a conflict",
-		Long:    "Conflicts prints the log of changes that lost to the other side, oldest first.",
-		Example: "  clusterctl sync conflicts\n  clusterctl sync conflicts --json --clear >conflicts.json",
+		Use:   "conflicts",
+		Short: "List the changes that lost a conflict",
+		Long: `Conflicts prints the log of changes that lost to the other side, oldest first. A value that looks secret is hidden,
+and --clear keeps its entry, unless --show names that entry.`,
+		Example: "  clusterctl sync conflicts\n  clusterctl sync conflicts --json --clear >conflicts.json\n  clusterctl sync conflicts --show routes/db.token@7",
 		Args:    exactly(), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: o.run(func(ctx context.Context, s *gitsync.Syncer) error {
 			log, err := s.Conflicts(ctx)
 			if err != nil {
 				return err
 			}
-			if err := a.printConflicts(log); err != nil || !forget {
+			if show != "" {
+				log = slices.DeleteFunc(log, func(c gitsync.Conflict) bool { return conflictName(c) != show })
+				if len(log) == 0 {
+					return fmt.Errorf("the conflict log has no entry %q; --show takes KEY@REVISION", show)
+				}
+			}
+			hidden := func(c gitsync.Conflict) bool { return c.Secret && show == "" }
+			if err := a.printConflicts(log, hidden); err != nil || !forget {
 				return err
 			}
-			return s.Forget(ctx, log)
+			return s.Forget(ctx, slices.DeleteFunc(log, hidden))
 		}),
 	}
-	c.Flags().BoolVar(&forget, "clear", false, "remove the printed entries from the log")
+	c.Flags().BoolVar(&forget, "clear", false, "remove the printed entries from the log, except hidden ones")
+	c.Flags().StringVar(&show, "show", "", "print only the entry `KEY@REVISION`, even if its value looks secret")
 	c.Flags().BoolVar(&a.json, "json", false, "print JSON, with full values")
 	return c
 }

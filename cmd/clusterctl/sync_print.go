@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"text/tabwriter"
 	"time"
@@ -76,16 +77,31 @@ func (a *app) printSyncStatus(s gitsync.Status) error {
 	return err
 }
 
-func (a *app) printConflicts(log []gitsync.Conflict) error {
+// conflictName returns the name by which --show selects an entry of the conflict log.
+func conflictName(c gitsync.Conflict) string {
+	return fmt.Sprintf("%s@%d", escapeKey(c.Key), c.Revision)
+}
+
+// printConflicts prints the conflict log, without the values of hidden entries.
+func (a *app) printConflicts(log []gitsync.Conflict, hidden func(gitsync.Conflict) bool) error {
 	if a.json {
+		log = slices.Clone(log)
+		for i := range log {
+			if hidden(log[i]) {
+				log[i].Value, log[i].BinaryValue = "", nil
+			}
+		}
 		return printLine(a.out, log)
 	}
 	table := tabwriter.NewWriter(a.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "REVISION\tKEY\tLOSER\tITS VALUE")
 	for _, c := range log {
 		value := strconv.Quote(c.Value) // whole, since --clear deletes the only copy
-		if c.Deleted {
+		switch {
+		case c.Deleted:
 			value = "deleted"
+		case hidden(c):
+			value = "hidden; see --show " + conflictName(c)
 		}
 		fmt.Fprintf(table, "%d\t%s\t%s\t%s\n", c.Revision, escapeKey(c.Key), c.Loser, value)
 	}

@@ -23,6 +23,8 @@ type Conflict struct {
 	Deleted  bool   `json:"deleted"`  // the change was a deletion
 	Value    string `json:"value"`
 	Entry    string `json:"entry"` // the key that has the value
+	// Secret means that the value looks secret. Show it only to a user who asks for this entry.
+	Secret bool `json:"secret,omitempty"`
 
 	// JSON strings cannot hold invalid UTF-8, so such a key or value is repeated here.
 	BinaryKey   []byte `json:"key_base64,omitempty"`
@@ -57,6 +59,9 @@ func (c *Change) logEntry() clientv3.Op {
 
 var logName = regexp.MustCompile(`(?s)^(.*)@(\d+)-(git|store)(-deleted)?$`)
 
+// shortened matches a name that logEntry has cut. The rest of the name may have looked secret.
+var shortened = regexp.MustCompile(`\.\.\.[0-9a-f]{10}$`)
+
 // Conflicts returns the log, oldest first.
 func (s *Syncer) Conflicts(ctx context.Context) ([]Conflict, error) {
 	log := []Conflict{}
@@ -65,7 +70,11 @@ func (s *Syncer) Conflicts(ctx context.Context) ([]Conflict, error) {
 			if m := logName.FindStringSubmatch(string(kv.Key[len(a.logPrefix()):])); m != nil {
 				revision, _ := strconv.ParseInt(m[2], 10, 64)
 				key, value := a.Prefix+m[1], string(kv.Value)
-				log = append(log, Conflict{key, revision, m[3], m[4] != "", value, string(kv.Key), ifBinary(key), ifBinary(value)})
+				log = append(log, Conflict{
+					Key: key, Revision: revision, Loser: m[3], Deleted: m[4] != "", Value: value, Entry: string(kv.Key),
+					Secret:    value != "" && (a.secret(m[1]) || looksSecret(key, value) || shortened.MatchString(key)),
+					BinaryKey: ifBinary(key), BinaryValue: ifBinary(value),
+				})
 			}
 		})
 		if err != nil {

@@ -228,3 +228,19 @@ func TestAwaitStore(t *testing.T) {
 		t.Errorf("got %v, want to wait until the login is refused", err)
 	}
 }
+
+func TestSecretsThatLoseAConflict(t *testing.T) {
+	f := newFixture(t)
+	r := f.open("r", "s")
+	f.write("g/a=1 g/db.token=hunter2 r/db.token=hunter2 g/" + strings.Repeat("x", maxKey) + ".token=hunter2")
+	f.commit("r/db.token=git")
+	f.sync(f.open(), r, r)
+	if history := f.git("", "log", "--all", "-p"); strings.Contains(history, "hunter2") {
+		t.Errorf("Git has the secret: %s", history)
+	}
+	log := must(f.open().Conflicts(t.Context()))
+	f.equal("entries", len(log), 4)
+	for _, c := range log {
+		f.equal(c.Key+" is secret", c.Secret, c.Value == "hunter2")
+	}
+}
