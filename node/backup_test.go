@@ -262,3 +262,37 @@ const (
 	frameHeader  = 12
 	framePayload = 64 << 10
 )
+
+// TestASurvivorsBackupHasItsLog restarts one node of three, which then cannot apply its log.
+func TestASurvivorsBackupHasItsLog(t *testing.T) {
+	for _, snapshot := range []bool{false, true} {
+		c := newCluster(t, 3, nil)
+		c.must("n3", "PUT", "/v1/kv/city", "Paris")
+		c.must("n3", "GET", "/v1/kv/city", "")
+		if snapshot {
+			c.must("n3", "POST", "/v1/snapshot", "")
+		}
+		c.must("n3", "PUT", "/v1/kv/city", "Rome")
+		c.must("n3", "GET", "/v1/kv/city", "")
+		was := c.statusOf("n3")
+		for _, id := range c.ids {
+			c.crash(id)
+		}
+		c.start("n3")
+		path := filepath.Join(t.TempDir(), "kv.backup")
+		if err := os.WriteFile(path, []byte(c.must("n3", "GET", "/v1/backup?consistency=serializable", "").body), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if about, err := VerifyBackup(path); err != nil || about.Cluster != was.Cluster || about.StateHash != was.StateHash {
+			t.Errorf("with snapshot=%t: %+v, %v; want revision %d", snapshot, about, err, was.Revision)
+		}
+		if is := c.statusOf("n3"); is.Revision == was.Revision {
+			t.Error("the node serves entries that it does not know to be committed")
+		}
+		c.start("n2")
+		c.awaitReady("n3")
+		if is := c.statusOf("n3"); is.StateHash != was.StateHash {
+			t.Errorf("the backup has changed the node's state: %+v", is)
+		}
+	}
+}

@@ -25,7 +25,8 @@ type Founding = cluster.Founding
 // not at every start: a node that has lost its data must join its cluster again.
 //
 // Init changes nothing if this node, or a node at an address of Config.Join, already belongs to a
-// cluster. It fails unless all those nodes respond.
+// cluster. It fails unless all those nodes respond, and if a member of a cluster has contacted this
+// node.
 func (n *Node) Init(ctx context.Context) (Founding, error) { return n.node.Init(ctx) }
 
 // Init calls [Node.Init] on the node at c.HTTPAddr, with c.JoinToken and c.TLS as credentials. It

@@ -10,8 +10,8 @@ import (
 	"rift/node/internal/nodetest"
 )
 
-// wantWaiting checks that a node serves nothing, and says how to found a cluster.
-func (c *testCluster) wantWaiting(id string) {
+// wantWaiting checks that a node serves nothing, and names the next step.
+func (c *testCluster) wantWaiting(id, step string) {
 	c.t.Helper()
 	for _, request := range []string{"GET /readyz", "GET /v1/kv/city", "GET /v1/kv/city?consistency=stale", "PUT /v1/kv/city"} {
 		method, target, _ := strings.Cut(request, " ")
@@ -19,7 +19,7 @@ func (c *testCluster) wantWaiting(id string) {
 			c.t.Errorf("%s at %s: status %d, code %q; want no_leader", request, id, a.status, a.failure().Code)
 		}
 	}
-	if err := c.nodes[id].node.Ready(); err == nil || !strings.Contains(err.Error(), "node init "+c.nodes[id].HTTPAddr()) {
+	if err := c.nodes[id].node.Ready(); err == nil || !strings.Contains(err.Error(), step) {
 		c.t.Errorf("%s does not name the next step: %v", id, err)
 	}
 }
@@ -30,7 +30,7 @@ func TestAFirstNodeThatLostItsDataFoundsNoSecondCluster(t *testing.T) {
 	c.wipe("n1")
 	c.isolate("n1")
 	c.start("n1")
-	c.wantWaiting("n1")
+	c.wantWaiting("n1", "node init "+c.nodes["n1"].HTTPAddr())
 
 	c.net.heal()
 	c.wipe("n1", "n1", "n2", "n3")
@@ -62,7 +62,7 @@ func TestARepeatedInitFoundsNoSecondCluster(t *testing.T) {
 	if got, err := Init(t.Context(), c.configs["n1"], nodetest.Host()); got != want || err != nil {
 		t.Errorf("once n3 is up: %+v, %v; want %+v", got, err, want)
 	}
-	c.wantWaiting("n1")
+	c.wantWaiting("n1", "-join")
 }
 
 func TestInitOnEveryNodeFoundsOneCluster(t *testing.T) {
@@ -112,5 +112,17 @@ func TestInitNeedsTheJoinToken(t *testing.T) {
 	}
 	if got, err := Init(ctx, *n.config, nodetest.Host()); !got.Founded || err != nil {
 		t.Errorf("with the right token: %+v, %v", got, err)
+	}
+}
+
+func TestANodeThatItsClusterCallsFoundsNoSecondOne(t *testing.T) {
+	c := newCluster(t, 3, nil)
+	c.wipe("n1")
+	c.leader("n2", "n3")
+	c.start("n1")
+	nodetest.Await(t, "n1 knows that it is called", func() bool { return !strings.Contains(c.nodes["n1"].node.Ready().Error(), "node init") })
+	got, err := c.nodes["n1"].Init(t.Context())
+	if err == nil || kv.ErrorOf(err).Code != kv.CodeOperationRefused || !strings.Contains(err.Error(), "-join") {
+		t.Errorf("%+v, %v", got, err)
 	}
 }

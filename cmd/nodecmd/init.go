@@ -20,7 +20,8 @@ Usage:
 
 Run it once in the life of a cluster, with the -haddr of one node. The other nodes join with -join.
 It changes nothing if that node, or a node at one of its -join addresses, already belongs to a
-cluster, and it waits until all of them respond. Give it the security flags of the node.
+cluster, and it waits until all of them respond. It fails if a member of a cluster has contacted the
+node, which must then rejoin with -join. Give it the security flags of the node.
 %s
 Examples:
   node init 127.0.0.1:8001

@@ -76,11 +76,10 @@ func (srv *Server) backup(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	s, _, err := srv.Node.Read(r.Context(), how)
+	s, err := srv.Node.ForBackup(r.Context(), how)
 	if err != nil {
 		return err
 	}
-	s = srv.Node.ForBackup(s)
 	about, err := srv.BeginBackup(r.Context(), s)
 	if err != nil {
 		return err

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/raft"
 
+	"rift/internal/base/sched"
 	"rift/node/internal/config"
 	"rift/node/internal/kv"
 	"rift/node/internal/storage"
@@ -23,7 +25,8 @@ type Founding struct {
 }
 
 // Init makes this node the only member of a new cluster. It changes nothing if this node, or a node
-// at an address of -join, already belongs to a cluster. It fails unless all those nodes respond.
+// at an address of -join, already belongs to a cluster. It fails unless all those nodes respond, and
+// if a member of a cluster has contacted this node.
 func (n *Node) Init(ctx context.Context) (Founding, error) {
 	if !n.founding.CompareAndSwap(false, true) {
 		return Founding{}, kv.Definite(kv.CodeUnreachable, "another request is founding the cluster")
@@ -52,7 +55,15 @@ func (n *Node) Init(ctx context.Context) (Founding, error) {
 	if unsure != nil {
 		return Founding{}, unsure
 	}
+	// Without -join, only a call from the node's old cluster reveals it. A leader calls each member
+	// at least once per heartbeat timeout.
+	if len(n.joinAddresses()) == 0 && !sched.Sleep(ctx, time.Until(n.started.Add(n.config.HeartbeatTimeout))) {
+		return Founding{}, kv.Definite(kv.CodeTimeout, "the request ended before the cluster was founded")
+	}
 	err := n.found()
+	if errors.Is(err, errCalled) {
+		return Founding{}, kv.Definite(kv.CodeOperationRefused, "%s", n.errWaiting().Message)
+	}
 	if errors.Is(err, raft.ErrCantBootstrap) { // a leader has admitted this node meanwhile
 		return Founding{Cluster: n.identity.cluster()}, nil
 	}
@@ -62,16 +73,31 @@ func (n *Node) Init(ctx context.Context) (Founding, error) {
 	return Founding{Cluster: n.identity.cluster(), Founded: true}, nil
 }
 
+// errCalled means that an existing cluster takes this node for a member.
+var errCalled = errors.New("a member of a cluster has contacted this node")
+
+// chooseID gives the node the ID of a new cluster, unless an existing cluster has come first.
+func (n *Node) chooseID() error {
+	n.stream.choosing.Lock()
+	defer n.stream.choosing.Unlock()
+	switch {
+	case n.stream.hasAdmission(0) && !n.vouched():
+		return raft.ErrCantBootstrap
+	case n.stream.caller.Load() != nil:
+		return errCalled
+	}
+	n.identity.assume(config.NewClusterID())
+	return nil
+}
+
 // found stores the ID and the first configuration of a new cluster.
 func (n *Node) found() error {
-	if n.stream.hasAdmission(0) && !n.vouched() {
-		return raft.ErrCantBootstrap
+	if err := n.chooseID(); err != nil {
+		return err
 	}
-	if n.identity.cluster() == "" {
-		if err := n.identity.learn(config.NewClusterID()); err != nil {
-			n.Fail(err)
-			return err
-		}
+	if err := n.identity.learn(n.identity.cluster()); err != nil {
+		n.Fail(err)
+		return err
 	}
 	self := raft.Server{ID: raft.ServerID(n.config.ID), Address: n.transport.LocalAddr()}
 	// Raft finishes the bootstrap even if the caller gives up, and the admission must follow it.
@@ -93,6 +119,11 @@ func (n *Node) joinAddresses() []string {
 
 // errWaiting returns the error of a node that belongs to no cluster, with the operator's next step.
 func (n *Node) errWaiting() *kv.Error {
+	if caller := n.stream.caller.Load(); caller != nil {
+		return kv.Definite(kv.CodeNoLeader, "this node has no data, and cannot found a cluster because %q of the cluster %q has contacted it: "+
+			"to rejoin, run the node with the other members' HTTP addresses in -join; "+
+			"if that cluster is obsolete, stop its nodes and restart this one", caller.ID, caller.Cluster)
+	}
 	join := "to join an existing one, restart the node with -join"
 	if len(n.joinAddresses()) > 0 {
 		join = "otherwise it joins through the addresses of -join"

@@ -39,6 +39,19 @@ func loadIdentity(id, configured string, stable raft.StableStore) (*identity, er
 // cluster returns the cluster's id, or "" as long as it is unknown.
 func (i *identity) cluster() string { return *i.name.Load() }
 
+// matches reports whether a peer with the given cluster ID may belong to this node's cluster.
+func (i *identity) matches(cluster string) bool {
+	own := i.cluster()
+	return own == "" || cluster == "" || own == cluster
+}
+
+// assume sets the cluster's ID unless one is known. It does not store the ID.
+func (i *identity) assume(cluster string) {
+	if known := i.name.Load(); *known == "" {
+		i.name.CompareAndSwap(known, &cluster)
+	}
+}
+
 // learn notes the cluster's id as the replicated log has it. It fails if the node knew another one.
 func (i *identity) learn(cluster string) error {
 	if known := i.cluster(); known != "" && known != cluster {

@@ -48,6 +48,7 @@ type Node struct {
 	trace     roleTracer
 	hub       *watch.Hub
 	logs      raft.LogStore
+	rawLogs   raft.LogStore // like logs, but a read never waits for the state machine
 	raft      *raft.Raft
 	proposer  *proposer
 	peers     *peers.Peers
@@ -69,6 +70,8 @@ type Node struct {
 	founding   atomic.Bool   // a call of Init is in progress
 	stale      chan struct{} // signals that a read was served from possibly stale data
 	membership chan struct{} // a semaphore, held during a membership change
+	replaying  chan struct{} // a semaphore, held while a backup applies the log
+	started    time.Time     // when Run was called
 
 	ctx     context.Context // ends when the node stops
 	cancel  context.CancelFunc
@@ -84,6 +87,7 @@ func New(config *config.Config, host config.Host, listener net.Listener, load *l
 	n := &Node{
 		config: config, host: host, load: load, logger: logger, Metrics: newMetrics(),
 		membership: make(chan struct{}, 1), stale: make(chan struct{}, 1), failure: make(chan error, 1), notify: make(chan bool, 16),
+		replaying: make(chan struct{}, 1),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.disk = storage.NewFailStop(n.Fail)
@@ -177,7 +181,8 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 	}
 	logs := storage.NewLogStore(n.disk.Logs(timedLogs{n.storage.Logs, n.Metrics.logWrites}), max(4*n.config.HeartbeatTimeout, minStall), n.isLeader)
 	logs.WriteInBackground(n.needsFollower)
-	if n.logs = logs; n.storage.Header == nil { // it cannot be skimmed
+	n.logs, n.rawLogs = logs, logs
+	if n.storage.Header == nil { // it cannot be skimmed
 		n.logs = throttleReplay(n.Machine, logs, last, n.disk.Running)
 	}
 	logger := raftlog.Logger{Logger: n.logger.With("part", "raft")}
@@ -217,7 +222,7 @@ func (n *Node) assemble(host config.Host, listener net.Listener) (err error) {
 // Run makes the node take part in its cluster until Stop. Requests that other nodes forward go to
 // answer.
 func (n *Node) Run(answer func(question []byte) ([]byte, error)) {
-	n.answer = answer
+	n.answer, n.started = answer, time.Now()
 	n.proposer = newProposer(n)
 	n.peers = peers.NewPeers(n.config.ID, n.host, n.config.HeartbeatTimeout)
 	n.quorum = quorum{self: raft.ServerID(n.config.ID), contacts: &n.transport.contacts, probe: n.probeAll}

@@ -196,11 +196,3 @@ func (g *gate) wait(ctx context.Context, term uint64) error {
 		}
 	}
 }
-
-// ForBackup returns the state to back up, given one from Read.
-func (n *Node) ForBackup(s *state.State) *state.State {
-	if n.hooks.backedUp != nil {
-		return n.hooks.backedUp(s)
-	}
-	return s
-}

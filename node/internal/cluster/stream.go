@@ -80,8 +80,12 @@ type stream struct {
 	// to take it in, whatever an old configuration says of it: it may have forgotten its votes.
 	admitted chan struct{}
 	admit    func() // closes admitted, once
-	logger   *slog.Logger
-	formats  sync.Map // the log format in each peer's last handshake, by id
+	// choosing makes founding a cluster and being admitted to one exclude each other.
+	choosing sync.Mutex
+	// caller is the last hello of a member that took this node for a peer before its admission.
+	caller  atomic.Pointer[hello]
+	logger  *slog.Logger
+	formats sync.Map // the log format in each peer's last handshake, by id
 	// answers forStanding; nil until raft runs
 	standingOf atomic.Pointer[func(id string) standing]
 
@@ -156,7 +160,9 @@ func (s *stream) greet(conn net.Conn) error {
 		return err
 	}
 	if in.Purpose == forAdmit {
-		s.admit()
+		if err := s.admitTo(in.Cluster); err != nil {
+			return err
+		}
 	}
 	if in.Purpose != forRaft {
 		return tracked.Close()
@@ -210,10 +216,18 @@ func (s *stream) letIn(conn net.Conn, c claim) error {
 
 // welcome returns the response to a hello.
 func (s *stream) welcome(in hello) welcome {
+	if (in.Purpose == forRaft || in.Purpose == forStanding) && !s.hasAdmission(0) && s.identity.matches(in.Cluster) {
+		s.caller.Store(&in)
+		if in.Purpose == forRaft { // a leader's first messages come before the admission
+			s.hasAdmission(s.timeout / 4)
+		}
+	}
+	// The admission decides which cluster this is, so the IDs are compared after it.
+	fresh := !s.hasAdmission(0)
 	own := s.identity.cluster()
-	out := welcome{Format: command.MaxFormat, Cluster: own, ID: s.identity.id, Fresh: !s.hasAdmission(0), Challenge: rand.Text()}
+	out := welcome{Format: command.MaxFormat, Cluster: own, ID: s.identity.id, Fresh: fresh, Challenge: rand.Text()}
 	switch {
-	case own != "" && in.Cluster != "" && own != in.Cluster:
+	case !s.identity.matches(in.Cluster):
 		out.Refused = fmt.Sprintf("this is cluster %q, not %q", own, in.Cluster)
 	case in.Purpose == forConfirm:
 		out.Confirmed = peers.Verify(in.Signature, s.processKey, in.Challenge, in.ID)
@@ -221,11 +235,22 @@ func (s *stream) welcome(in hello) welcome {
 		if standingOf := s.standingOf.Load(); standingOf != nil {
 			out.standing = (*standingOf)(in.ID)
 		}
-	case in.Purpose == forRaft && !s.hasAdmission(s.timeout/4):
-		// a leader's first messages come before the admission
+	case in.Purpose == forRaft && fresh:
 		out.Refused = "this node has no data and has not been admitted"
 	}
 	return out
+}
+
+// admitTo lets the node take part in the Raft of one cluster, and of no other.
+func (s *stream) admitTo(cluster string) error {
+	s.choosing.Lock()
+	defer s.choosing.Unlock()
+	if !s.identity.matches(cluster) {
+		return fmt.Errorf("this is cluster %q, not %q", s.identity.cluster(), cluster)
+	}
+	s.identity.assume(cluster)
+	s.admit()
+	return nil
 }
 
 // hasAdmission reports whether the node takes part in raft, and waits for that for a while.

@@ -170,3 +170,17 @@ func FuzzReadLine(f *testing.F) {
 		}
 	})
 }
+
+// A connection for Raft waits for the node's admission, which may be to another cluster.
+func TestAWaitingConnectionOfAnotherClusterIsRefused(t *testing.T) {
+	server := testStream(t, "n1", "")
+	refused := make(chan string)
+	go func() { refused <- server.welcome(hello{Purpose: forRaft, Cluster: "theirs", ID: "n2"}).Refused }()
+	nodetest.Await(t, "the connection waits", func() bool { return server.caller.Load() != nil })
+	if _, err := testStream(t, "n3", "ours").ask(t.Context(), server.Addr().String(), forAdmit); err != nil {
+		t.Fatal(err)
+	}
+	if <-refused == "" {
+		t.Error("the connection was accepted")
+	}
+}

@@ -14,6 +14,7 @@ import (
 
 	"rift/node/internal/cluster"
 	"rift/node/internal/kv"
+	"rift/node/internal/state"
 )
 
 // maintenanceService implements etcd's Maintenance service.
@@ -120,9 +121,12 @@ func (maintenanceService) Downgrade(context.Context, *pb.DowngradeRequest) (*pb.
 // sectors, and followed by its SHA-256.
 func (s maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
 	const sector = 512
-	now, err := s.Node.View(stream.Context())
+	now, err := s.Node.ForBackup(stream.Context(), state.Reading{})
 	if err != nil { // a cluster without a quorum needs its backup most
-		now = s.Node.Machine.State()
+		now, err = s.Node.ForBackup(stream.Context(), state.Reading{Serializable: true})
+	}
+	if err != nil {
+		return err
 	}
 	blobs, sum := &blobWriter{stream: stream, header: s.header(now.Revision)}, sha256.New()
 	w := io.MultiWriter(blobs, sum)

@@ -202,6 +202,36 @@ func (m *Machine) Restore(r io.ReadCloser) error {
 	return nil
 }
 
+// Replay returns the state that follows s once each has passed log entries to apply. It works on a
+// copy, so the entries need not be committed.
+func (m *Machine) Replay(s *State, each func(apply func(*raft.Log) error) error) (*State, error) {
+	// Successive states share their changelog and their keyspace, so s cannot have two successors.
+	r, w := io.Pipe()
+	var writing sync.WaitGroup
+	writing.Go(func() {
+		defer w.Close() // also if the disk fails, which ends the goroutine
+		w.CloseWithError(s.WriteSnapshot(w))
+	})
+	copied, err := ReadSnapshot(r, m.store)
+	r.Close()
+	writing.Wait()
+	if err != nil {
+		return nil, err
+	}
+	scratch := NewMachine()
+	scratch.store = m.store
+	scratch.current.Store(copied)
+	defer func() { scratch.State().discard() }()
+	err = each(func(l *raft.Log) error {
+		scratch.Apply(l)
+		return m.store.guard(func() error { return nil })
+	})
+	if err != nil {
+		return nil, err
+	}
+	return scratch.State(), nil
+}
+
 // Waiting returns the number of blocked calls to Wait.
 func (m *Machine) Waiting() int {
 	m.mu.Lock()

@@ -106,7 +106,7 @@ END`},
 		clusterctl put net/dns 10.0.0.1`},
 	"docs/node/leases.md": {isolated: true, programs: []string{"curl", "jq"}, before: runningCluster, after: stopCluster},
 	"docs/node/security.md": {isolated: true, programs: []string{"openssl"}, after: stopCluster, before: threeNodes + `
-		sed -i 's/00\([123]\)"/01\1"/g' config.yaml # the page starts another node at port 8001
+		sed -i 's/00\([123]\)"/01\1"/g' config.yaml # the page starts other nodes at these ports
 		openssl rand -hex 16 >token && echo "flags: [-join-token-file, $PWD/token]" >>config.yaml
 		clusterctl start`},
 	"docs/node/shards.md": {isolated: true, before: "ln -s var/join-token token", after: stopCluster},
