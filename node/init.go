@@ -30,7 +30,8 @@ type Founding = cluster.Founding
 func (n *Node) Init(ctx context.Context) (Founding, error) { return n.node.Init(ctx) }
 
 // Init calls [Node.Init] on the node at c.HTTPAddr, with c.JoinToken and c.TLS as credentials. It
-// retries until ctx ends while that node, or one that it must check, does not respond.
+// retries until ctx ends while that node, or one that it must check, does not respond. A node that
+// has just started without Config.Join first listens for an existing cluster, for a moment.
 func Init(ctx context.Context, c Config, host Host) (result Founding, err error) {
 	const dialTimeout, pause = 5 * time.Second, 50 * time.Millisecond
 	secure, err := tlsnet.NewLayer(c.TLS, slog.New(slog.DiscardHandler))
@@ -40,7 +41,7 @@ func Init(ctx context.Context, c Config, host Host) (result Founding, err error)
 	host.Dial = secure.Dial(host.Dial)
 	client := peers.NewPeers("init", host, dialTimeout)
 	defer client.Close()
-	request := peers.Exchange{Method: http.MethodPost, Address: c.HTTPAddr, Target: "/v1/init"}
+	request := peers.Exchange{Method: http.MethodPost, Address: c.HTTPAddr, Target: "/v1/init?listen=true"}
 	for {
 		failure := client.CallWithToken(ctx, c.JoinToken, request, nil, &result)
 		if e, refused := errors.AsType[*kv.Error](failure); failure == nil || refused && e.Code != kv.CodeUnreachable && e.Code != kv.CodeTimeout {

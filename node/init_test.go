@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"rift/node/internal/kv"
 	"rift/node/internal/nodetest"
@@ -115,13 +116,15 @@ func TestInitNeedsTheJoinToken(t *testing.T) {
 	}
 }
 
+// The node was the leader, so it is called only after an election, while Init is in progress.
 func TestANodeThatItsClusterCallsFoundsNoSecondOne(t *testing.T) {
 	c := newCluster(t, 3, nil)
 	c.wipe("n1")
-	c.leader("n2", "n3")
+	config := c.configs["n1"]
+	config.ElectionTimeout = time.Hour // the node listens until it is called
+	c.configs["n1"] = config
 	c.start("n1")
-	nodetest.Await(t, "n1 knows that it is called", func() bool { return !strings.Contains(c.nodes["n1"].node.Ready().Error(), "node init") })
-	got, err := c.nodes["n1"].Init(t.Context())
+	got, err := Init(t.Context(), config, nodetest.Host())
 	if err == nil || kv.ErrorOf(err).Code != kv.CodeOperationRefused || !strings.Contains(err.Error(), "-join") {
 		t.Errorf("%+v, %v", got, err)
 	}

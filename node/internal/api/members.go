@@ -12,6 +12,13 @@ import (
 
 // initCluster serves POST /v1/init, which founds a cluster unless there is one.
 func (srv *Server) initCluster(w http.ResponseWriter, r *http.Request) error {
+	listen, err := httpcodec.Bool(r, "listen")
+	if listen {
+		err = srv.Node.Listen(r.Context())
+	}
+	if err != nil {
+		return err
+	}
 	result, err := srv.Node.Init(r.Context())
 	if err != nil || result.Founded {
 		err = srv.AuditMember(r.Context(), "init", srv.Config.ID, err)

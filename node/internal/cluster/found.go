@@ -9,7 +9,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"rift/internal/base/sched"
 	"rift/node/internal/config"
 	"rift/node/internal/kv"
 	"rift/node/internal/storage"
@@ -25,8 +24,8 @@ type Founding struct {
 }
 
 // Init makes this node the only member of a new cluster. It changes nothing if this node, or a node
-// at an address of -join, already belongs to a cluster. It fails unless all those nodes respond, and
-// if a member of a cluster has contacted this node.
+// at an address of -join, already belongs to a cluster. It fails unless all those nodes respond,
+// and if a member of a cluster has contacted this node.
 func (n *Node) Init(ctx context.Context) (Founding, error) {
 	if !n.founding.CompareAndSwap(false, true) {
 		return Founding{}, kv.Definite(kv.CodeUnreachable, "another request is founding the cluster")
@@ -55,11 +54,6 @@ func (n *Node) Init(ctx context.Context) (Founding, error) {
 	if unsure != nil {
 		return Founding{}, unsure
 	}
-	// Without -join, only a call from the node's old cluster reveals it. A leader calls each member
-	// at least once per heartbeat timeout.
-	if len(n.joinAddresses()) == 0 && !sched.Sleep(ctx, time.Until(n.started.Add(n.config.HeartbeatTimeout))) {
-		return Founding{}, kv.Definite(kv.CodeTimeout, "the request ended before the cluster was founded")
-	}
 	err := n.found()
 	if errors.Is(err, errCalled) {
 		return Founding{}, kv.Definite(kv.CodeOperationRefused, "%s", n.errWaiting().Message)
@@ -71,6 +65,21 @@ func (n *Node) Init(ctx context.Context) (Founding, error) {
 		return Founding{}, kv.Indefinite(kv.CodeStorage, "found a cluster: %v", err)
 	}
 	return Founding{Cluster: n.identity.cluster(), Founded: true}, nil
+}
+
+// Listen gives an existing cluster the time to contact a node that has just started without data.
+// Without -join, nothing else reveals that cluster to Init. It may have to elect a leader first.
+func (n *Node) Listen(ctx context.Context) error {
+	if !n.waiting() || len(n.joinAddresses()) > 0 {
+		return nil
+	}
+	select {
+	case <-n.stream.called:
+	case <-time.After(time.Until(n.started.Add(n.patience()))):
+	case <-ctx.Done():
+		return kv.Definite(kv.CodeTimeout, "this node is still listening for members of an existing cluster")
+	}
+	return nil
 }
 
 // errCalled means that an existing cluster takes this node for a member.

@@ -84,6 +84,7 @@ type stream struct {
 	choosing sync.Mutex
 	// caller is the last hello of a member that took this node for a peer before its admission.
 	caller  atomic.Pointer[hello]
+	called  chan struct{} // closed once caller is set
 	logger  *slog.Logger
 	formats sync.Map // the log format in each peer's last handshake, by id
 	// answers forStanding; nil until raft runs
@@ -107,6 +108,7 @@ func newStream(host config.Host, l net.Listener, id *identity, timeout time.Dura
 	s := &stream{
 		host: host, listener: l, identity: id, timeout: timeout, logger: logger, processKey: rand.Text(),
 		admitted: make(chan struct{}), accepted: make(chan net.Conn), closed: make(chan struct{}), open: map[net.Conn]*claim{},
+		called: make(chan struct{}),
 	}
 	s.admit = sync.OnceFunc(func() { close(s.admitted) })
 	return s
@@ -217,7 +219,9 @@ func (s *stream) letIn(conn net.Conn, c claim) error {
 // welcome returns the response to a hello.
 func (s *stream) welcome(in hello) welcome {
 	if (in.Purpose == forRaft || in.Purpose == forStanding) && !s.hasAdmission(0) && s.identity.matches(in.Cluster) {
-		s.caller.Store(&in)
+		if s.caller.Swap(&in) == nil {
+			close(s.called)
+		}
 		if in.Purpose == forRaft { // a leader's first messages come before the admission
 			s.hasAdmission(s.timeout / 4)
 		}

@@ -176,7 +176,7 @@ func TestAWaitingConnectionOfAnotherClusterIsRefused(t *testing.T) {
 	server := testStream(t, "n1", "")
 	refused := make(chan string)
 	go func() { refused <- server.welcome(hello{Purpose: forRaft, Cluster: "theirs", ID: "n2"}).Refused }()
-	nodetest.Await(t, "the connection waits", func() bool { return server.caller.Load() != nil })
+	<-server.called
 	if _, err := testStream(t, "n3", "ours").ask(t.Context(), server.Addr().String(), forAdmit); err != nil {
 		t.Fatal(err)
 	}

@@ -42,6 +42,7 @@ var routeParameters = map[string][]string{
 	"GET /v1/watches":          {"local"},
 	"GET /v1/members":          {"consistency"},
 	"GET /v1/backup":           {"consistency", "max-stale"},
+	"POST /v1/init":            {"listen"},
 	"POST /v1/leader/transfer": {"to"},
 	"POST /v1/compact":         {"revision"},
 	"POST /v1/leases":          {"ttl"},
