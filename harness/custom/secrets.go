@@ -27,8 +27,8 @@ func (s *System) Secrets(t history.Test) []string {
 
 // TakeSecrets moves secret options out of t, which is stored as is, and makes them the system
 // file's defaults. It returns all options for display, with placeholders for secrets. An option
-// given as a placeholder takes its value from the environment. An option is also secret if it has one
-// of the known secrets.
+// given as a placeholder takes its value from the environment. An option is also secret if it has
+// one of the known secrets.
 func (s *System) TakeSecrets(t *history.Test, known secret.Set) (shown map[string]string, err error) {
 	shown, t.Options = maps.Clone(t.Options), maps.Clone(t.Options)
 	f := s.file

@@ -26,8 +26,8 @@ func (r *reader) imports(reference string) bool {
 	return true
 }
 
-// importPasswords replaces each password of a built-in client that is only a variable's name. In any
-// other password, a dollar sign is literal.
+// importPasswords replaces each password of a built-in client that is only a variable's name. In
+// any other password, a dollar sign is literal.
 func (r *reader) importPasswords(f *File) {
 	replace := func(field string, password *string) {
 		name := strings.Trim(*password, "${}")
@@ -49,8 +49,8 @@ func (r *reader) importPasswords(f *File) {
 	}
 }
 
-// addImported gives a file the variables that it takes from the environment. Each becomes an option,
-// which makes it available wherever variables are, and keeps its value out of stored runs.
+// addImported gives a file the variables that it takes from the environment. Each becomes an
+// option, which makes it available wherever variables are, and keeps its value out of stored runs.
 func (r *reader) addImported(f *File) {
 	r.importPasswords(f)
 	defined := f.OptionVariables(nil)

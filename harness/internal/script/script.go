@@ -36,7 +36,8 @@ type Run struct {
 	Dir   string      // the run directory
 	Nodes []host.Node // with the clients' address as From
 
-	// Scratch returns a private directory outside the run directory, which lasts as long as the run.
+	// Scratch returns a private directory outside the run directory, which lasts as long as the
+	// run.
 	Scratch func() (string, error)
 
 	Now func() time.Duration // since the start of the run

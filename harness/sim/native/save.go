@@ -22,8 +22,9 @@ import (
 	"rift/nemesis/lossyfs"
 )
 
-// This file saves what is left of a run. The machines' files vanish with the supervisor, which writes
-// nothing to the real run directory: only its parent knows the secrets that those files may have.
+// This file saves what is left of a run. The machines' files vanish with the supervisor, which
+// writes nothing to the real run directory: only its parent knows the secrets that those files may
+// have.
 
 // saveRun adds the supervisor's records to the run directory in memory.
 func (s *supervisor) saveRun() (err error) {

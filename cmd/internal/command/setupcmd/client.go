@@ -230,8 +230,8 @@ func (a app) useCluster(ctx context.Context, spec harness.Spec, o clientFlags) e
 	})
 }
 
-// useClient checks the client, or executes the operations on standard input. It masks the secrets in
-// all that it prints.
+// useClient checks the client, or executes the operations on standard input. It masks the secrets
+// in all that it prints.
 func (a app) useClient(ctx context.Context, s *clientcheck.Session, o clientFlags, secrets *secret.Redactor) (err error) {
 	ctx = secret.NewContext(ctx, secrets)
 	out, errs := secrets.Stream(a.Out), secrets.Stream(a.Err)

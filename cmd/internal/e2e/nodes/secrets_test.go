@@ -25,7 +25,8 @@ import (
 var planted = regexp.MustCompile(`Hush\d\w*`)
 
 // talkativeStore returns the directory of a store that prints its secrets all the time, in pieces.
-// They come from its system file, from the environment, from its settings, and from a file beside it.
+// They come from its system file, from the environment, from its settings, and from a file beside
+// it.
 func talkativeStore(t *testing.T) (dir string) {
 	t.Helper()
 	dir = e2e.Shared(t, "talkative store", func(dir string) {

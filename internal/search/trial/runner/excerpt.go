@@ -12,8 +12,8 @@ import (
 	"rift/reports/store"
 )
 
-// openTape makes a job record its tape, and opens that in the simulation's memory. The tape may have
-// secrets, and few runs need it, so it is not copied.
+// openTape makes a job record its tape, and opens that in the simulation's memory. The tape may
+// have secrets, and few runs need it, so it is not copied.
 func (u *unchecked) openTape(j *native.Job) {
 	keep := j.Keep
 	j.Taped = true

@@ -20,8 +20,8 @@ import (
 // a new kind of file needs no rule. A replay needs the plan, and the record of calls is not text.
 var unmasked = []string{history.PlanFile, history.CallsFile}
 
-// keepMasked copies the files that a simulation has recorded in memory to its run directory, without
-// their secrets. files are those of this machine that the simulation has used.
+// keepMasked copies the files that a simulation has recorded in memory to its run directory,
+// without their secrets. files are those of this machine that the simulation has used.
 func keepMasked(s runspec.Spec, files native.Files, from, to string) error {
 	all := secretsOf(s, files)
 	var secrets *secret.Redactor
@@ -52,8 +52,8 @@ func keepMasked(s runspec.Spec, files native.Files, from, to string) error {
 	})
 }
 
-// keepOutcomes saves the outcomes of a command's tests, if masking could change them. It returns the
-// redactor for the command's files.
+// keepOutcomes saves the outcomes of a command's tests, if masking could change them. It returns
+// the redactor for the command's files.
 func keepOutcomes(t history.Test, secrets *secret.Redactor, from, to string) (*secret.Redactor, error) {
 	if secrets == nil {
 		return nil, nil

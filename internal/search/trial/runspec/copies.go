@@ -12,8 +12,8 @@ import (
 	"rift/internal/base/secret"
 )
 
-// This file saves programs with their runs. A run never has a link to the user's own file, which the
-// next build may overwrite. The runs in one directory share a copy instead, as hard links.
+// This file saves programs with their runs. A run never has a link to the user's own file, which
+// the next build may overwrite. The runs in one directory share a copy instead, as hard links.
 
 // lastCopies has, by a program's SHA-256, the path of the latest copy that this process has saved.
 var lastCopies sync.Map

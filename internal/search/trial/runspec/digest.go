@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// digests has a knownDigest for each large file, by its size and time, which all links to it share. A
-// search runs the same programs many times.
+// digests has a knownDigest for each large file, by its size and time, which all links to it share.
+// A search runs the same programs many times.
 var digests sync.Map
 
 type knownDigest struct {
