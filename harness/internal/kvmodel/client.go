@@ -54,7 +54,7 @@ const (
 // New returns a client. No other client of the store may have had its ID. Authentication must be
 // enabled.
 func New(to Sender, id int, admin string) *Client {
-	c := &Client{store: store{keys: table{}, leases: map[string]bool{}}, to: to, id: id, admin: admin, tokens: map[string]string{}}
+	c := &Client{store: store{keys: table{}, leases: map[string]bool{}, granters: map[string]string{}}, to: to, id: id, admin: admin, tokens: map[string]string{}}
 	c.prepare = []request{
 		c.login(admin),
 		c.setUp(http.MethodPut, "/v1/auth/roles/"+c.user(), `{"permissions":[]}`),

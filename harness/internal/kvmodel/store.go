@@ -25,9 +25,10 @@ func (t table) items(s span) (found []item) {
 
 // A store is the model: one client's keys and leases, and their history.
 type store struct {
-	keys   table
-	leases map[string]bool // true for those that exist
-	events []reply         // by revision and key, with their previous items
+	keys     table
+	leases   map[string]bool   // true for those that exist
+	granters map[string]string // the user who has last granted each lease
+	events   []reply           // by revision and key, with their previous items
 }
 
 // at returns the keys as of a revision.

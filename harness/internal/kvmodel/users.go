@@ -62,6 +62,31 @@ func (c *Client) mayRun(t *txn) bool {
 		})
 }
 
+// isForeign reports whether a lease exists, and the admin has granted it.
+func (c *Client) isForeign(lease string) bool { return c.leases[lease] && c.granters[lease] == c.admin }
+
+// attachesForeign reports whether either branch of a transaction attaches a key to such a lease.
+func (c *Client) attachesForeign(t *txn) bool {
+	return slices.ContainsFunc(slices.Concat(t.Then, t.Else), func(op operation) bool {
+		return c.isForeign(op.Lease) || op.Txn != nil && c.attachesForeign(op.Txn)
+	})
+}
+
+// unlessOwned returns a request that may be refused if it needs the ownership of a foreign lease.
+// It may also succeed, since a lease gets no owner until the leader knows that all members support
+// that.
+func (c *Client) unlessOwned(r request, needsOwnership bool) request {
+	if expect := r.expect; needsOwnership && r.user == c.user() {
+		r.expect = func(got reply) reply {
+			if got.Error.Code == denied {
+				return refusal(denied)
+			}
+			return expect(got)
+		}
+	}
+	return r
+}
+
 // someUser picks who sends a request: mostly the admin.
 func (c *Client) someUser() string {
 	switch {

@@ -70,6 +70,7 @@ func (c *Client) writeKey() request {
 		}
 		return want
 	}
+	r = c.unlessOwned(r, c.isForeign(op.Lease))
 	return c.inSession(c.guarded(r, c.may(needs, op.span) && c.mayUse(op.Lease)))
 }
 
@@ -108,7 +109,7 @@ func (c *Client) transact() request {
 		want.Revision = revision
 		return want
 	}
-	if r = c.guarded(r, c.mayRun(t)); t.readOnly() {
+	if r = c.guarded(c.unlessOwned(r, c.attachesForeign(t)), c.mayRun(t)); t.readOnly() {
 		return r
 	}
 	return c.inSession(r)
@@ -191,10 +192,12 @@ func (c *Client) useLease() request {
 	}
 	r.expect = func(got reply) reply {
 		want, revision := c.settle(got.Revision, func(d *draft) reply { return d.changeLease(r.Method, id) })
-		want.Revision = revision
+		if want.Revision = revision; r.Method == http.MethodPut && want.Error.Code == "" {
+			c.granters[id] = r.user
+		}
 		return want
 	}
-	return c.guarded(r, c.mayUse(id))
+	return c.guarded(c.unlessOwned(r, c.isForeign(id) && len(c.bound(id)) == 0), c.mayUse(id))
 }
 
 func (d *draft) changeLease(method, id string) reply {
