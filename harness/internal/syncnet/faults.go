@@ -7,6 +7,7 @@ import (
 
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/host"
 	"rift/internal/gitsync/corenode"
 	"rift/nemesis"
 )
@@ -33,12 +34,15 @@ if [ -n "$SLOW" ]; then sleep 2; kill $PPID; fi
 `,
 }
 
-// marker returns the path of the file that exists while a node has a fault.
-func (s *System) marker(node, fault string) string { return filepath.Join(s.dir, node+"."+fault) }
+// marker returns the path of the file that exists while a node has a fault. A command on the node
+// creates it, so it is in the only directory besides its disk that a node shares with the harness.
+func marker(n harness.Node, fault string) string {
+	return filepath.Join(host.Assertions{Options: host.Options{Data: filepath.Dir(n.Data)}}.Folder(n.Name), fault)
+}
 
-// has reports whether a node has a fault.
-func (s *System) has(node, fault string) bool {
-	_, err := os.Stat(s.marker(node, fault))
+// hasFault reports whether a node has a fault.
+func hasFault(n harness.Node, fault string) bool {
+	_, err := os.Stat(marker(n, fault))
 	return err == nil
 }
 
@@ -62,5 +66,5 @@ func (s *System) FaultCommand(fault, step string, n harness.Node, _ []harness.No
 	case fault == away:
 		script = `! git ls-remote "$URL"`
 	}
-	return []string{"sh", "-c", script}, []string{"MARKER=" + s.marker(n.Name, fault), "URL=" + corenode.GitURL, "REPOSITORY=" + s.repository()}, nil
+	return []string{"sh", "-c", script}, []string{"MARKER=" + marker(n, fault), "URL=" + corenode.GitURL, "REPOSITORY=" + s.repository()}, nil
 }

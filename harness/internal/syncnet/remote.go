@@ -46,7 +46,7 @@ func (s *System) Assist(dir string, all []harness.Node, _ history.Test) (end fun
 		context.AfterFunc(ctx, func() { l.Close() })
 		serving.Go(func() {
 			for conn, err := l.AcceptUnix(); err == nil; conn, err = l.AcceptUnix() {
-				serving.Go(func() { s.serve(ctx, conn, n.Name) })
+				serving.Go(func() { s.serve(ctx, conn, n) })
 			}
 		})
 	}
@@ -79,9 +79,9 @@ func (s *System) create() error {
 }
 
 // serve handles a node's connection, subject to the node's faults.
-func (s *System) serve(ctx context.Context, conn *net.UnixConn, node string) {
+func (s *System) serve(ctx context.Context, conn *net.UnixConn, node harness.Node) {
 	defer conn.Close()
-	if s.has(node, away) {
+	if hasFault(node, away) {
 		return
 	}
 	socket, err := conn.File()
@@ -91,10 +91,10 @@ func (s *System) serve(ctx context.Context, conn *net.UnixConn, node string) {
 	defer socket.Close()
 	cmd := s.command(ctx, "daemon", "--inetd", "--log-destination=none", "--export-all", "--enable=receive-pack", "--base-path="+s.dir)
 	cmd.Stdin, cmd.Stdout = socket, socket
-	if s.has(node, slow) && sched.Sleep(ctx, slowDelay) {
+	if hasFault(node, slow) && sched.Sleep(ctx, slowDelay) {
 		cmd.Env = append(cmd.Env, "SLOW=1")
 	}
-	if s.has(node, rejects) {
+	if hasFault(node, rejects) {
 		cmd.Env = append(cmd.Env, "REJECTS=1")
 	}
 	_ = cmd.Run() // the node logs what went wrong
