@@ -21,8 +21,8 @@ const (
 // slowDelay is how long a slow server delays each connection.
 const slowDelay = 1500 * time.Millisecond
 
-// hooks reject pushes and drop slow connections. A push to the branch "probe" reveals the active
-// faults without changing anything.
+// hooks reject pushes and drop slow connections. A request to delete the branch "probe" reveals the
+// active faults without changing anything.
 var hooks = map[string]string{
 	"pre-receive": `#!/bin/sh
 if [ -n "$SLOW" ]; then echo "fault: remote-slow"; fi
@@ -56,8 +56,9 @@ func (*System) OwnFaults() []nemesis.Own {
 }
 
 // FaultCommand returns the command for one step of a fault. The proof runs git on the node.
-func (s *System) FaultCommand(fault, step string, n harness.Node, _ []harness.Node, _ history.Test) (command, env []string, err error) {
-	script := `git --git-dir "$REPOSITORY" push "$URL" main:probe 2>&1 | grep "fault: ` + fault + `"`
+func (*System) FaultCommand(fault, step string, n harness.Node, _ []harness.Node, _ history.Test) (command, env []string, err error) {
+	// A node does not see later changes to the machine's files, so it pushes from a new repository.
+	script := `git init -q --bare --template= "$PROBE" && git --git-dir "$PROBE" push "$URL" :refs/heads/probe 2>&1 | grep "fault: ` + fault + `"`
 	switch {
 	case step == nemesis.StepInject:
 		script = `: >"$MARKER"`
@@ -66,5 +67,5 @@ func (s *System) FaultCommand(fault, step string, n harness.Node, _ []harness.No
 	case fault == away:
 		script = `! git ls-remote "$URL"`
 	}
-	return []string{"sh", "-c", script}, []string{"MARKER=" + marker(n, fault), "URL=" + corenode.GitURL, "REPOSITORY=" + s.repository()}, nil
+	return []string{"sh", "-c", script}, []string{"MARKER=" + marker(n, fault), "URL=" + corenode.GitURL, "PROBE=" + marker(n, "probe.git")}, nil
 }
