@@ -44,7 +44,7 @@ var belowTrials = []string{"helpers", "node", "history", "checker", "workloads",
 
 // testSupport are the packages that only tests may import. They belong to no layer.
 var testSupport = []string{
-	"checker/internal/checkertest", "cmd/internal/e2e", "harness/built", "harness/need", "harness/internal/hosttest",
+	"checker/internal/checkertest", "cmd/internal/e2e", "harness/built", "harness/careless", "harness/need", "harness/internal/hosttest",
 	"internal/base/bubble", "internal/browsertest", "nemesis/internal/faulttest", "node/internal/nodetest",
 }
 
