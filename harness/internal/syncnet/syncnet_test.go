@@ -17,6 +17,7 @@ import (
 	"rift/checker"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/internal/host"
 	"rift/internal/gitsync"
 	"rift/internal/gitsync/corenode"
 	"rift/nemesis"
@@ -37,6 +38,7 @@ func newSystem(t *testing.T) (*System, []harness.Node) {
 	var nodes []harness.Node
 	for _, name := range []string{"n1", "n2"} {
 		nodes = append(nodes, harness.Node{Name: name, IP: ip, From: ip, Data: filepath.Join(dir, name)})
+		must(0, host.Assertions{Options: host.Options{Data: dir}}.Make(name)) // as the hosts do
 	}
 	end := must(s.Assist(dir, nodes, history.Test{}))
 	t.Cleanup(func() { must(0, end()) })
