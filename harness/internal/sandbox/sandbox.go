@@ -18,7 +18,7 @@ import (
 type Spec struct {
 	Network string // the path of the network namespace that its processes join
 	Dir     string // their working directory
-	// Writable lists further directories that must be writable, whoever owns them on this machine.
+	// Writable lists further directories that must be writable, even if another user owns them.
 	// If one does not exist, it can be created.
 	Writable []string
 	// Hidden lists files that the sandbox lacks at first, so that it can have its own.

@@ -15,7 +15,7 @@ import (
 	"rift/node/internal/storage"
 )
 
-// Whoever can use the Raft port can read and replace all data. So a node that has a join token, or
+// Any client of the Raft port can read and replace all data. So a node that has a join token, or
 // whose cluster has authentication on, lets only members in. Each welcome has a random challenge,
 // and the dialing node proves its membership in one of two ways:
 //
