@@ -115,6 +115,8 @@ type Result struct {
 	Anomalies []Anomaly `json:"anomalies,omitempty"` // most severe first
 	// figures by name; a name ends in its unit, if it has one
 	Counts map[string]int `json:"counts,omitempty"`
+	// how often the checker saw each feature of the test tried, and working; its Parts have their own
+	Exercised Exercised `json:"exercised,omitempty"`
 	// tabular figures, such as outcomes by function
 	Table *Table `json:"table,omitempty"`
 	// the results that were merged into this one
@@ -243,6 +245,8 @@ type Report struct {
 	Reason  string   `json:"reason"` // the verdict, explained in a sentence
 	Notes   []string `json:"notes,omitempty"`
 	Results []Result `json:"results"`
+	// what would be violations if Rift's inferences about the system are right
+	Suspicions []Suspicion `json:"suspicions,omitempty"`
 }
 
 // NewReport merges results into a run's verdict. The reason is the summary of the first result with
