@@ -94,6 +94,9 @@ var fileFields = []yamlconf.Field[document]{
 		"how long to wait before an operation's outcome counts as unknown; unless their length is given, runs last at least 12 times as long, up to a minute; default: the value of --op-timeout"),
 	yamlconf.NewField("setup-time", yamlconf.Duration, func(d *document, v time.Duration) { d.SetupTime = v },
 		"how long the cluster may take to form; default: 90s, or 3m with sql, operations or templates"),
+	yamlconf.NewField("date", date, func(d *document, v time.Time) { d.Date = v },
+		"when a simulation begins, as with --date; for a certificate in an image, or a license that expires; "+
+			"default: a fixed date at which the certificates that the system names are valid"),
 	yamlconf.NewField("pace", pace, func(d *document, v string) { d.Pace = v },
 		"how long the store gets to recover between generated faults, as with --pace; default: auto"),
 	yamlconf.NewField("recovery", yamlconf.Duration, func(d *document, v time.Duration) { d.Recovery = v },

@@ -69,6 +69,8 @@ type File struct {
 
 	OpTimeout time.Duration // after which an operation is indeterminate; 0: use --op-timeout
 	SetupTime time.Duration // how long the cluster may take to form
+	// when a simulation begins; zero: Rift chooses
+	Date time.Time `json:",omitzero"`
 	// how soon the cluster must serve after the faults in Survives are healed; 0: no guarantee
 	Recovery time.Duration
 	Survives []string // fault kinds

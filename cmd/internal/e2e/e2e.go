@@ -12,16 +12,12 @@
 package e2e
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"rift/harness/built"
 )
-
-// DateVariable is the environment variable with which users set the date of a simulation.
-const DateVariable = "RIFT_DATE"
 
 // Repository is the absolute path of the repository.
 var Repository = findRepository()
@@ -39,8 +35,6 @@ func findRepository() string {
 
 // Main runs the tests of a package, and removes what they have shared. Call it from TestMain.
 func Main(m *testing.M) (exit int) {
-	// Some tests compare two runs of a seed, and a new hour may begin between them.
-	os.Setenv(DateVariable, cmp.Or(os.Getenv(DateVariable), "2036-06-15"))
 	defer removeShared()
 	return built.Main(m)
 }

@@ -43,7 +43,7 @@ func InSimulation(ctx context.Context, p *trial.Pool, dir string, o runspec.Opti
 		return checker.Unknown, err
 	}
 	first := trial.Trial{Test: simulable(p.Err, run, o), Build: trial.Build{Program: s.Program}, Store: p.Store, Repeat: trial.Repeat{IfNew: true}}
-	if first.Test.Date, err = o.Date.For(first.Test); err != nil {
+	if first.Test.Date, err = o.Date.For(first.Test, s.System); err != nil {
 		return checker.Unknown, err
 	}
 	if _, err := first.Spec(); err != nil {

@@ -19,6 +19,7 @@ import (
 	"rift/internal/base/cli/usage"
 	"rift/internal/search/soak/part"
 	"rift/internal/search/trial/runspec"
+	"rift/internal/systemfile"
 )
 
 // fail prints the error of command c and returns the exit code for it.
@@ -127,7 +128,7 @@ func expectedBy(f *pflag.Flag) string {
 	case "stringToString":
 		return "name=value"
 	case runspec.Date{}.Type():
-		return runspec.DateSyntax
+		return systemfile.DateSyntax
 	case part.Part{}.Type():
 		return part.Syntax
 	}

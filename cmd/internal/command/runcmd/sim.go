@@ -29,7 +29,7 @@ import (
 const engineHelp = "how simulated nodes run: native (unmodified programs), wasm (the reference node as WebAssembly), or auto"
 
 // dateHelp describes --date.
-const dateHelp = "when the simulated clocks of unmodified programs begin, such as 2030-06-15T14:00:00Z (default: $" + runspec.DateVariable + ", or the next full hour)"
+const dateHelp = "when the simulated clocks of unmodified programs begin, such as 2030-06-15T14:00:00Z (default: $" + runspec.DateVariable + ", or " + runspec.DefaultDay + ")"
 
 // simFlags are the flags of rift sim. rift run has all but from and search.
 type simFlags struct {

@@ -40,7 +40,7 @@ func newProject(t *testing.T, s store, edits ...edit) *project {
 		need.Program(t, name)
 	}
 	p := &project{T: t, dir: filepath.Join(t.TempDir(), "project"), env: append(os.Environ(),
-		"PATH="+filepath.Dir(built.Program(t, "rift"))+":"+os.Getenv("PATH"), "RIFT_DATE=2030-06-15T14:00:00Z", "GIT_CONFIG_GLOBAL=/dev/null",
+		"PATH="+filepath.Dir(built.Program(t, "rift"))+":"+os.Getenv("PATH"), "GIT_CONFIG_GLOBAL=/dev/null",
 		"GIT_AUTHOR_NAME=test", "GIT_AUTHOR_EMAIL=test@example.invalid", "GIT_COMMITTER_NAME=test", "GIT_COMMITTER_EMAIL=test@example.invalid")}
 	if *keep != "" {
 		dir, err := os.MkdirTemp(*keep, strings.ReplaceAll(t.Name(), "/", "-")+".")

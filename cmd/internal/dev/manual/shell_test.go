@@ -1,7 +1,6 @@
 package manual
 
 import (
-	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,7 +33,6 @@ func newShell(t *testing.T) *shell {
 	sh := &shell{dir: t.TempDir(), logs: t.TempDir()}
 	sh.env = append(os.Environ(),
 		"PATH="+filepath.Join(sh.dir, "bin")+":"+os.Getenv("PATH"),
-		"RIFT_DATE="+cmp.Or(os.Getenv("RIFT_DATE"), "2036-06-15"),
 		"DESTDIR="+t.TempDir(), // for make install
 		"MAKEFLAGS=",           // those of make test, such as BIN=DIR, are not the reader's
 	)

@@ -43,7 +43,7 @@ func newProject(t *testing.T, source, file string) project {
 func (p project) rift(code int, args string, want ...string) {
 	p.Helper()
 	cmd := exec.CommandContext(p.Context(), built.Program(p.T, "rift"), strings.Fields(args)...)
-	cmd.Dir, cmd.Env = p.dir, append(os.Environ(), "RIFT_DATE=2030-06-15T14:00:00Z")
+	cmd.Dir = p.dir
 	out, err := cmd.CombinedOutput()
 	for _, text := range append(want, "") {
 		if cmd.ProcessState.ExitCode() != code || !bytes.Contains(out, []byte(text)) {

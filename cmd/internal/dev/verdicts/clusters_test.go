@@ -71,7 +71,7 @@ func (s *clusterSoak) build() {
 func (s *clusterSoak) soak(rift string, seed int) {
 	args := fmt.Sprintf("soak kv.yaml --cluster sim --jobs 1 --keep 1000 --name night --seed %d %s", seed, s.flags())
 	cmd := exec.Command(rift, strings.Fields(args)...)
-	cmd.Dir, cmd.Env = s.dir, append(os.Environ(), "RIFT_DATE=2030-06-15T14:00:00Z")
+	cmd.Dir = s.dir
 	out, err := cmd.CombinedOutput()
 	s.Cleanup(func() {
 		if s.Failed() {

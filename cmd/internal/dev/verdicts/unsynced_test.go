@@ -91,7 +91,7 @@ func (j journal) soak(t *testing.T, unsynced string, seed int) (s ledger.Soak, o
 		path = built.Program(t, "rift")
 	}
 	cmd := exec.Command(path, strings.Fields(args)...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "RIFT_DATE=2030-06-15T14:00:00Z")
+	cmd.Dir = dir
 	output, err := cmd.StdoutPipe()
 	if cmd.Stderr = cmd.Stdout; err != nil || cmd.Start() != nil {
 		t.Fatalf("cannot start %s: %v", path, err)

@@ -12,11 +12,19 @@ import (
 
 	"rift/cmd/internal/e2e"
 	"rift/harness/need"
+	"rift/internal/search/trial/runspec"
 )
 
 // These tests put commands after --.
 
+// soakOf returns the arguments for a soak that does not vary the time of day. That spares the runs
+// which check whether it may, and those at midnight.
 func soakOf(store string, args ...string) []string {
+	return soakAtAnyTime(store, append([]string{"--date", runspec.DefaultDay}, args...)...)
+}
+
+// soakAtAnyTime is like soakOf, but the soak also varies the time of day, as it does by default.
+func soakAtAnyTime(store string, args ...string) []string {
 	return append([]string{"soak", "--seed", "1", "--jobs", "1", "--store", store}, args...)
 }
 

@@ -163,7 +163,6 @@ int main(void) {
 
 func TestASoakVariesTheSurroundings(t *testing.T) {
 	need.Full(t)
-	t.Setenv("RIFT_DATE", "")
 	tests := map[string]string{"go.mod": goModule, "a_test.go": `package demo
 import ("net"; "os"; "testing"; "time")
 var prepared bool
@@ -181,7 +180,7 @@ func freePort() string { l, _ := net.Listen("tcp", "127.0.0.1:0"); defer l.Close
 func TestPorts(t *testing.T) { if freePort() == freePort() { t.Fatal("the same") } }
 `}
 	store := e2e.InProject(t, tests)
-	out := e2e.Match(t, e2e.ExitInvalid, soakOf(store, "--runs", "40", "--", "go", "test", "."),
+	out := e2e.Match(t, e2e.ExitInvalid, soakAtAnyTime(store, "--runs", "40", "--", "go", "test", "."),
 		`Flaky test: TestUse`, `Flaky test: TestStamp`, `Flaky test: TestZone`, `Flaky test: TestFiles`, `Flaky test: TestPorts`)
 	for test, cause := range map[string]string{
 		"TestUse": "order of tests", "TestStamp": "time of day", "TestZone": "time zone", "TestFiles": "order of files", "TestPorts": "reused port",
@@ -192,7 +191,7 @@ func TestPorts(t *testing.T) { if freePort() == freePort() { t.Fatal("the same")
 	}
 
 	t.Setenv("TZ", "UTC") // what the user has chosen stays
-	e2e.Match(t, e2e.ExitValid, soakOf(store, "--runs", "20", "--date", "2030-06-15", "--", "go", "test", "-shuffle=off", "-run", "Prepare|Use|Stamp|Zone", "."))
+	e2e.Match(t, e2e.ExitValid, soakAtAnyTime(store, "--runs", "20", "--date", "2030-06-15", "--", "go", "test", "-shuffle=off", "-run", "Prepare|Use|Stamp|Zone", "."))
 }
 
 func TestASoakShufflesPytestsTests(t *testing.T) {

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"rift/cmd/internal/e2e"
 	"rift/harness/built"
@@ -110,9 +109,8 @@ func TestReportsThatAreMovedOrProveNothing(t *testing.T) {
 func TestAnExpiryIsNoFlakyTest(t *testing.T) {
 	need.Full(t)
 	store := e2e.InProject(t, map[string]string{})
-	t.Setenv(e2e.DateVariable, "")
-	script := fmt.Sprintf("test $(date +%%s) -lt %d", time.Now().Add(6*time.Hour).Unix())
-	e2e.Match(t, e2e.ExitValid, soakOf(store, "--runs", "10", "--", "sh", "-c", script), "fails from tomorrow on")
+	const script = "test $(date +%s) -lt $(date +%s -ud '2036-06-15 06:00')"
+	e2e.Match(t, e2e.ExitValid, soakAtAnyTime(store, "--runs", "10", "--", "sh", "-c", script), "fails from tomorrow on")
 }
 
 func TestAnInterruptedSurveyKeepsItsFailure(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -16,6 +17,10 @@ type Bind struct {
 	From, To string // if From is empty, To is hidden
 	// Shared means that To is one of Config.Own, and has this machine's files all the same.
 	Shared bool `json:",omitempty"`
+	// Checkout means that From is a directory of the user's project, which must look the same in
+	// every clone. All its files are as old as the simulation, only their owner may write them, and
+	// Python's caches are hidden.
+	Checkout bool `json:",omitempty"`
 }
 
 // live is this machine, as the simulated ones see it.
@@ -23,6 +28,7 @@ type live struct {
 	hidden []string             // see Config
 	own    []string             // likewise
 	binds  map[string]string    // From by To
+	clones []string             // To of those that are checkouts
 	above  map[string]bool      // the directories that lead to those
 	copies []fs.FileInfo        // the files among them
 	linked map[[2]uint64]string // File.Same, by device and inode
@@ -57,6 +63,9 @@ func newLive(c Config) *live {
 		if !slices.Contains(l.hidden, b.To) {
 			l.binds[b.To] = real
 			l.lead(b.To)
+			if b.Checkout {
+				l.clones = append(l.clones, b.To)
+			}
 		}
 	}
 	return l
@@ -75,8 +84,20 @@ func (l *live) needs(path string) bool {
 	return l.above[path] || l.binds[path] != "" || slices.Contains(l.own, path)
 }
 
+// pythonLibrary matches the paths of an installed Python, as in a virtual environment. Its caches
+// are valid only while the sources keep their times, and every installation has them.
+var pythonLibrary = regexp.MustCompile(`/lib(64)?/(python|pypy)\d[^/]*/`)
+
+// inCheckout reports whether a path is a file of the user's project; see [Bind].
+func (l *live) inCheckout(path string) bool {
+	return slices.ContainsFunc(l.clones, func(dir string) bool { return strings.HasPrefix(path+"/", dir+"/") }) && !pythonLibrary.MatchString(path)
+}
+
 // place returns where this machine has a path, unless that is hidden.
 func (l *live) place(path string) (string, bool) {
+	if filepath.Base(path) == "__pycache__" && l.inCheckout(path) {
+		return "", false
+	}
 	for dir := path; dir != "/"; dir = filepath.Dir(dir) {
 		if slices.Contains(l.hidden, dir) {
 			return "", false
@@ -90,6 +111,15 @@ func (l *live) place(path string) (string, bool) {
 
 // find returns the file at a path. Devices, sockets and pipes are missing.
 func (l *live) find(path string) *File {
+	f := l.describe(path)
+	if l.inCheckout(path) {
+		f.Modified, f.Mode = 0, f.Mode&^0o022 // the umask differs between users
+	}
+	return f
+}
+
+// describe is like find, but also shows the files of a checkout as they are.
+func (l *live) describe(path string) *File {
 	from, _ := l.place(path)
 	info, err := os.Lstat(from)
 	switch {

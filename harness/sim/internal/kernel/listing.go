@@ -56,8 +56,15 @@ func offsetOf(name string, seed int64) uint32 {
 	return numbers + crc32.ChecksumIEEE([]byte(name))%(largest-numbers)
 }
 
+// continuesListing reports whether the current call fetches names that the thread's last one had no
+// room for. Python lists the directory of its script, whatever else is in there.
+func (t *thread) continuesListing() bool {
+	return t.moreNames && (t.nr == unix.SYS_GETDENTS64 || t.nr == unix.SYS_GETDENTS)
+}
+
 // getdents serves getdents and getdents64.
 func (t *thread) getdents() int64 {
+	t.moreNames = false
 	real := t.Proc(fmt.Sprint("fd/", t.int(0)))
 	var dir unix.Stat_t
 	if inode.Stat(real, &dir) != nil || dir.Mode&unix.S_IFMT != unix.S_IFDIR {
@@ -100,6 +107,7 @@ func (t *thread) getdents() int64 {
 	if result := t.Inject(unix.SYS_LSEEK, t.args[0], uint64(offset), unix.SEEK_SET); result < 0 {
 		return result
 	}
+	t.moreNames = whole < len(records)
 	return int64(whole)
 }
 

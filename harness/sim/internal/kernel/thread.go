@@ -26,20 +26,22 @@ type thread struct {
 	queued   bool // it is in the world's list of ready threads
 	awaiting bool // its call is blocked in World.Await, which no wake ends
 	dead     bool
-	untimed  bool      // its call waits without a deadline; never set while Rift delays it
-	sleeping bool      // a signal would end its wait
-	urgent   bool      // it keeps its turn after this call, as it must to take a signal
-	signaled bool      // a signal may be pending
-	idle     int       // calls in a row that have achieved nothing
-	unpaid   int       // incidental calls in a row
-	laps     int       // iterations of a known loop since its last call
-	rareTrap *RareTrap // blocks it at its next call; may be nil
-	heldBy   *Hold     // at a function
-	lineWait func()    // what Python's hook is about to wait for; may be nil
-	busy     busyLoop
-	clearID  uint64
-	futex    *futexKey // on which it waits
-	wakeMask uint32
+	untimed  bool // its call waits without a deadline; never set while Rift delays it
+	sleeping bool // a signal would end its wait
+	urgent   bool // it keeps its turn after this call, as it must to take a signal
+	signaled bool // a signal may be pending
+	idle     int  // calls in a row that have achieved nothing
+	unpaid   int  // incidental calls in a row
+	// moreNames means that its last listing of a directory had no room for all names.
+	moreNames bool
+	laps      int       // iterations of a known loop since its last call
+	rareTrap  *RareTrap // blocks it at its next call; may be nil
+	heldBy    *Hold     // at a function
+	lineWait  func()    // what Python's hook is about to wait for; may be nil
+	busy      busyLoop
+	clearID   uint64
+	futex     *futexKey // on which it waits
+	wakeMask  uint32
 
 	instant time.Duration // of its last call, if it is the harness's
 	atOnce  int           // calls at that instant

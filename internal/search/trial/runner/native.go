@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"time"
 
 	"rift/harness"
@@ -58,7 +59,7 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 	})
 	live.End()
 	if failed != nil {
-		failed = secretsOf(s, out.Files).redactor().Error(failed)
+		failed = withDateAdvice(secretsOf(s, out.Files).redactor().Error(failed), s.Test)
 	}
 	dropHashes(out)
 	var recorded history.Test
@@ -74,6 +75,19 @@ func (r Runner) simulateNative(ctx context.Context, s runspec.Spec, dir string, 
 			}))
 	}
 	return out, errors.Join(native.Relocate(failed, dir), err)
+}
+
+// outOfDate matches what TLS libraries and license checks report if the date does not suit them.
+var outOfDate = regexp.MustCompile(`(?i)(cert|x509|tls|ssl|licen[cs]e).*(expired|not yet valid|not valid (yet|before|after)|verify failed)|(expired|bad) certificate`)
+
+// withDateAdvice adds advice to the error of a run, if the lines that it quotes from a node or a
+// client suggest that the simulated date is the cause.
+func withDateAdvice(failed error, t history.Test) error {
+	if t.Exec != nil || !outOfDate.MatchString(failed.Error()) {
+		return failed
+	}
+	return fmt.Errorf("%w\nThe simulation begins on %s. If a certificate or a license is not valid then, add a date at which it is to the system file, such as `date: %s`",
+		failed, t.SimulatedStart().Format(time.DateOnly), time.Now().UTC().AddDate(0, 0, 1).Format(time.DateOnly))
 }
 
 // runJob runs a job, from a snapshot if there is one.

@@ -61,7 +61,7 @@ func newExec(o Options) (s Spec, err error) {
 		Name: o.Name, System: exec.Name, Workload: execWorkload.Name, Exec: &exec, Cluster: history.Simulated, Engine: o.Engine, Nodes: 1,
 		Time: history.Duration(o.Time), Plan: o.Plan, Written: o.Written, Holds: o.Holds, Seed: o.Seed, Version: build.Version(), Go: build.Read().Go,
 	}
-	if s.Test.Date, err = o.Date.For(s.Test); err != nil {
+	if s.Test.Date, err = o.Date.For(s.Test, s.System); err != nil {
 		return s, err
 	}
 	faults, err := nemesis.Expand(o.Plan, o.Seed, o.Time)

@@ -72,7 +72,7 @@ func (s Spec) Guest() (g Guest, _ Placement, err error) {
 	p.showHome(home, commonParent(home, slices.Concat(files, dirs)), files)
 	paths := history.GuestPaths{SystemFile: cmp.Or(earlier.SystemFile, p.inHome(f.Path))}
 	if paths.SystemFile != p.inHome(f.Path) {
-		p.binds = append(p.binds, native.Bind{From: home, To: filepath.Dir(paths.SystemFile)})
+		p.binds = append(p.binds, native.Bind{From: home, To: filepath.Dir(paths.SystemFile), Checkout: true})
 	}
 	if paths.Commands, err = p.commands(&f, s, earlier.Commands); err == nil {
 		paths.Versions, err = p.versions(&g, s.Test, earlier.Versions)
@@ -124,8 +124,8 @@ type placer struct {
 
 // showHome shows the directory of a system file, and its parent with all inputs.
 func (p *placer) showHome(home, root string, inputs []string) {
-	if p.binds = append(p.binds, native.Bind{From: home, To: home}); root != "/" {
-		p.root, p.binds = root, append(p.binds, native.Bind{From: root, To: guestHome})
+	if p.binds = append(p.binds, native.Bind{From: home, To: home, Checkout: true}); root != "/" {
+		p.root, p.binds = root, append(p.binds, native.Bind{From: root, To: guestHome, Checkout: true})
 	}
 	for _, path := range inputs { // a copy of them must look the same
 		p.binds = append(p.binds, native.Bind{From: path, To: p.inHome(path)})

@@ -104,7 +104,7 @@ func New(o Options) (Spec, error) {
 		return s, err
 	}
 	s.Test = o.test(s, clients)
-	if s.Test.Date, err = o.Date.For(s.Test); err != nil {
+	if s.Test.Date, err = o.Date.For(s.Test, s.System); err != nil {
 		return s, err
 	}
 	if err := o.setGuarantees(&s); err != nil {
