@@ -112,6 +112,13 @@ func (e Exercised) Working() []Feature {
 // NeverWorked returns the features that were tried and never worked, in order.
 func (e Exercised) NeverWorked() []Feature { return slices.DeleteFunc(e.features(), e.Has) }
 
+// Lost returns the sources of evidence that failed: the logs that could not be read, and a client
+// that left requests without a response. The lost evidence may have shown any violation, so no other
+// run can make up for it.
+func (e Exercised) Lost() []Feature {
+	return slices.DeleteFunc(e.NeverWorked(), func(f Feature) bool { return f.Kind != Log && f.Kind != Client })
+}
+
 // Lacks returns the needed features that never worked, whether or not they were tried.
 func (e Exercised) Lacks(needed []Feature) []Feature {
 	return slices.DeleteFunc(slices.Clone(needed), e.Has)
@@ -125,6 +132,19 @@ func (e Exercised) features() []Feature {
 
 // Exercised returns the sum of the counts in the report's results and their parts.
 func (r Report) Exercised() Exercised { return sumExercised(r.Results) }
+
+// requireEvidence returns a copy of some results, in which those that have tried a feature in vain
+// are not valid.
+func requireEvidence(results []Result) []Result {
+	all := sumExercised(results)
+	results = slices.Clone(results)
+	for i, r := range results {
+		if missing := all.Lacks(sumExercised([]Result{r}).NeverWorked()); r.Verdict == Valid && len(missing) > 0 {
+			results[i].Verdict, results[i].Summary = Unknown, missing[0].Missing()
+		}
+	}
+	return results
+}
 
 func sumExercised(results []Result) (sum Exercised) {
 	for _, r := range results {

@@ -250,8 +250,10 @@ type Report struct {
 }
 
 // NewReport merges results into a run's verdict. The reason is the summary of the first result with
-// that verdict.
+// that verdict. A valid result becomes unknown if it has tried a feature that never worked in the
+// run.
 func NewReport(results []Result, notes []string) Report {
+	results = requireEvidence(results)
 	verdicts := lists.Map(results, func(r Result) Verdict { return r.Verdict })
 	report := Report{Version: 1, Verdict: Merge(verdicts...), Reason: "No checker ran.", Notes: notes, Results: results}
 	for _, r := range results {

@@ -12,7 +12,9 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/effects"
+	"rift/internal/history/lastwrite"
 )
 
 // Stats counts outcomes by function and node. If a function never succeeded, it was not tested, and
@@ -80,20 +82,21 @@ func (Stats) Check(_ context.Context, h history.History) verdict.Result {
 			r.Counts[v.Outcome(all[i]).String()+"_took_effect"]++
 		}
 	}
-	var never []string
-	for row, c := range rows {
-		if row[1] == "all" && c.ok == 0 && row[0] != "flood" { // a flood only adds load
-			never = append(never, row[0])
-		}
-	}
-	slices.Sort(never)
+	r.Exercised = functionsOf(len(all), func(i int) history.Operation { return v.Operation(all[i]) })
+	never := lists.Map(r.Exercised.NeverWorked(), func(f verdict.Feature) string { return f.Name })
 	switch {
 	case len(all) == 0:
 		r.Summary = "There were no operations, so nothing was tested."
 	case len(never) > 0:
 		r.Summary = fmt.Sprintf("No %s ever succeeded, so that part of the workload was not tested.", strings.Join(never, " and no "))
 		r.Advice = "Check the client, as `rift help client` describes."
-		if e := rows[[2]string{never[0], "all"}].mostCommonError(); e != "" {
+		var failed outcomes
+		for _, s := range all {
+			if o := v.Operation(s); o.F == never[0] || lastwrite.FunctionOf(o) == never[0] {
+				failed.count(o.Type, o.Error)
+			}
+		}
+		if e := failed.mostCommonError(); e != "" {
 			r.Summary += fmt.Sprintf(" Most common error: %s.", e)
 		}
 	default:

@@ -93,10 +93,8 @@ func FunctionOf(o history.Operation) string {
 // ErrNoCreate begins the error of a [Create] that was never sent, since the client lacks it.
 var ErrNoCreate = errors.New("the system file has no request for create")
 
-// CouldCreate reports whether an operation is a [Create] that a healthy store would have accepted.
-func CouldCreate(o history.Operation) bool {
-	return FunctionOf(o) == Create && !Mismatched(o) && !strings.HasPrefix(o.Error, ErrNoCreate.Error())
-}
+// Unsent reports whether an operation has failed with [ErrNoCreate].
+func Unsent(o history.Operation) bool { return strings.HasPrefix(o.Error, ErrNoCreate.Error()) }
 
 // Mismatched reports whether an operation has failed only because its condition did not hold.
 func Mismatched(o history.Operation) bool { return strings.HasPrefix(o.Error, "mismatch") }

@@ -72,6 +72,7 @@ type comparison struct {
 	firstProbe int
 	own        tally.Tally // the change's tries so far
 	chosenAt   int         // how many had passed when one failed with a suspect's holds
+	atLeast    int         // a try fails only with so many anomalies; see compareHarm
 }
 
 // Compare tries a run's failure on the base build: with the same seed, and if that passes, with
@@ -118,11 +119,14 @@ func (c *comparison) compare(ctx context.Context, run *history.Run) (result find
 		c.anywhere, err = true, nil
 	}
 	if fails {
-		return finding.Baseline{Origin: finding.AlreadyPresent}, nil
+		return c.compareHarm(ctx, same, finding.Baseline{Origin: finding.AlreadyPresent})
 	}
 	if err == nil {
 		c.suspects = suspectsOf(run, cmp.Or(same.Run, new(history.Run)), c.Races)
 		result, err = c.measure(ctx, f.Baseline)
+	}
+	if err == nil && result.Excuses() {
+		return c.compareHarm(ctx, same, result)
 	}
 	if err != nil || !result.Blames() || c.held() == nil {
 		return result, err

@@ -3,7 +3,7 @@
 // [Builds.Compare] tries a failure on the base of a change. [Measure] turns it into a test that
 // needs neither its run nor its build, and [Check] runs that test on a later night, or on each
 // commit of a bisection. Each is a [fix.Experiment]. Unlike the test of a fix, they ignore all
-// other failures, and try no other faults: those would find the store's other bugs.
+// other failures.
 package change
 
 import (

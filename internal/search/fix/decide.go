@@ -78,8 +78,11 @@ func (t *test) decide(wanted int) (Outcome, string) {
 }
 
 // otherViolation says when the new build had another violation, and what the first one was. It
-// returns "" if there was none.
+// returns "" if there was none, or if the test ignores other violations.
 func (t *test) otherViolation() string {
+	if !t.strict {
+		return ""
+	}
 	first := t.examples[tally.Hidden]
 	when := first.how
 	if n := t.results[tally.Hidden]; n > 0 {

@@ -57,3 +57,24 @@ func (g Guard) Check(ctx context.Context, p *trial.Pool, b *trial.Build) (Result
 	}
 	return t.result(ctx, wanted), err
 }
+
+// Prove continues an experiment in which the build has passed all tries so far, until that build
+// has been through all that [Confirm] asks of a fix. It ignores other violations, and it does not
+// run the control, whose rate the caller has measured and compared. around is the result of
+// [Subject.Around].
+func (e *Experiment) Prove(ctx context.Context, around Variations) (Outcome, string, error) {
+	t := &test{Experiment: *e}
+	defer func() { *e = t.Experiment }()
+	err := t.tryAround(ctx, around, t.Limits().Tries)
+	if err == nil {
+		err = t.Run(ctx, len(t.tries)+t.Limits().Tries, func() bool {
+			t.Pool.Showf("other timing: try %d", len(t.tries)+1)
+			return t.refuted() || t.OfBuild.Passed() >= simulatedTries
+		})
+	}
+	if err != nil {
+		return Unknown, "", err
+	}
+	outcome, reason := t.decide(simulatedTries)
+	return outcome, reason, nil
+}

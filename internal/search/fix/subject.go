@@ -54,7 +54,12 @@ type Variation struct {
 	Learn func(trial.Outcome, tally.Result) // may be nil
 }
 
-// tryAround runs the new build with the faults around those of the bug, until it has a violation.
+// refuted reports whether the new build has the failure, or another violation that counts against it.
+func (t *test) refuted() bool {
+	return t.Example(tally.Failed) != nil || t.strict && t.Failing() != nil
+}
+
+// tryAround runs the new build with the faults around those of the bug, until that refutes the fix.
 // tries is the limit of the last stage.
 func (t *test) tryAround(ctx context.Context, all Variations, tries int) error {
 	limit, exhaustive := t.Limits().Variations, t.Limits().Tries == 0
@@ -63,7 +68,7 @@ func (t *test) tryAround(ctx context.Context, all Variations, tries int) error {
 	}
 	for tried := 0; t.around > 0 || tried < alike; {
 		var some []Variation
-		for len(some) < min(t.Pool.Jobs, limit-tried) && t.Failing() == nil {
+		for len(some) < min(t.Pool.Jobs, limit-tried) && !t.refuted() {
 			v, ok := all.Next()
 			if !ok {
 				break
@@ -78,7 +83,7 @@ func (t *test) tryAround(ctx context.Context, all Variations, tries int) error {
 		if err := t.runAll(ctx, t.Build, made); err != nil {
 			return err
 		}
-		for i := 0; i < len(made) && t.Failing() == nil; i, tried = i+1, tried+1 {
+		for i := 0; i < len(made) && !t.refuted(); i, tried = i+1, tried+1 {
 			result := t.judge(ctx, made[i]).result
 			if result == tally.Passed || result == tally.Untested { // the fix may be to refuse what the fault hits
 				result, t.around = tally.Passed, t.around+1

@@ -7,6 +7,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/lists"
+	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
 )
 
@@ -71,6 +72,20 @@ func ComparedShare(s *Soak) float64 {
 		}
 	}
 	return float64(compared) / float64(compared+searched)
+}
+
+// hiddenByBase names the guarantees in which an old bug may hide a new one, or returns "".
+func (s *Soak) hiddenByBase() string {
+	var cells []string
+	for _, g := range s.Failures {
+		if g.Status == string(finding.AlreadyPresent) && g.Guarantee != "" {
+			cells = lists.AddOnce(cells, fmt.Sprintf("%s (%s)", g.Guarantee, g.Faults))
+		}
+	}
+	if len(cells) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("They may hide a new violation of %s.", prose.FirstFew(cells, maxNamed))
 }
 
 // whyUndecided describes the first finding that the change may or may not have caused, or returns

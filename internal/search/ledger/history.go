@@ -131,6 +131,9 @@ func (s *Soak) Follow(earlier *Soak) {
 	s.Before = lists.Map(earlier.Guarantees, func(c guarantee.Cell) guarantee.Cell {
 		return guarantee.Cell{Guarantee: c.Guarantee, Faults: c.Faults, Result: c.Result, Strongest: c.Strongest}
 	})
+	if Settings(s) == Settings(earlier) {
+		s.WorkedBefore = lists.AddOnce(earlier.Exercised.Working(), earlier.WorkedBefore...)
+	}
 	s.HeldBefore = earlier.HeldBefore
 	for _, c := range earlier.Guarantees {
 		if c.Runs > 0 && !slices.ContainsFunc(earlier.Guarantees, func(other guarantee.Cell) bool { return other.Faults == c.Faults && other.Result == guarantee.Violated }) {

@@ -183,7 +183,7 @@ func (s *Soak) forgetEvidence() {
 	s.Omitted, s.Counts, s.Worked, s.Shrinking = omitted, Counts{Invalid: s.Counts.Invalid}, 0, 0
 	s.Required, s.Shown, s.Turns, s.Faults, s.Requests, s.Assertions, s.Situations = nil, nil, nil, nil, nil, nil, nil
 	s.Enumeration, s.Points, s.Behaviours, s.Functions, s.Gaps, s.Avoided = crashstate.Enumeration{}, nil, nil, nil, nil, nil
-	s.Leaks, s.Rechecks, s.Changed, s.Routine, s.Unsupported = nil, nil, nil, nil, nil
+	s.Leaks, s.Rechecks, s.Changed, s.Routine, s.Unsupported, s.FeatureChecks = nil, nil, nil, nil, nil, nil
 }
 
 // union adds some names to a sorted set.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"rift/checker/verdict"
 	"rift/internal/history/replication"
 	"rift/internal/search/ledger/guarantee"
 )
@@ -23,6 +24,7 @@ type Omitted struct {
 
 	Replication replication.Summary `json:"replication,omitzero"`
 	Evidence    guarantee.Evidence  `json:"evidence,omitzero"`
+	Exercised   verdict.Exercised   `json:"exercised,omitempty"`
 }
 
 // Omit takes older runs out of the record if may allows that, and returns them. It leaves the first
@@ -65,6 +67,7 @@ func Omit(s *Soak, may func(Run) bool) (omitted []Run) {
 		}
 		if delete(listed, r.Number); s.isCurrent(r) {
 			o.Evidence.Add(r.Evidence)
+			o.Exercised.Add(r.Exercised)
 		}
 		o.add(r)
 		omitted = append(omitted, r)
@@ -99,11 +102,13 @@ func AddPart(all, part *Soak) {
 		}
 	}
 	all.Routine, all.Unsupported = union(slices.Clone(all.Routine), part.Routine), union(slices.Clone(all.Unsupported), part.Unsupported)
+	all.FeatureChecks, all.LikeBase = slices.Concat(all.FeatureChecks, part.FeatureChecks), cmp.Or(all.LikeBase, part.LikeBase)
 	all.Scope = guarantee.JoinScopes(all.Scope, part.Scope)
 	o, more := &all.Omitted, part.Omitted
 	o.Through, o.Succeeded = max(o.Through, more.Through), o.Succeeded+more.Succeeded
 	o.Replication = o.Replication.Plus(more.Replication)
 	o.Evidence.Add(more.Evidence)
+	o.Exercised.Add(more.Exercised)
 	o.Counts = Counts{Valid: o.Counts.Valid + more.Counts.Valid, Invalid: o.Counts.Invalid + more.Counts.Invalid, Unknown: o.Counts.Unknown + more.Counts.Unknown}
 	for name, n := range more.Checked {
 		increase(&o.Checked, name, n)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"rift/checker"
+	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/history/crashstate"
@@ -119,6 +120,14 @@ type Soak struct {
 	Requests map[string]bool `json:"requests,omitempty"`
 	// Replication sums up that of all runs. Only those with a verdict count towards its events.
 	Replication replication.Summary `json:"replication,omitzero"`
+	// Exercised sums up that of the build's runs. FeatureChecks has what further tries have shown
+	// about the features that never worked in them. WorkedBefore lists the features that have worked
+	// in earlier soaks with the same settings.
+	Exercised     verdict.Exercised `json:"exercised,omitempty"`
+	FeatureChecks []FeatureCheck    `json:"feature_checks,omitempty"`
+	WorkedBefore  []verdict.Feature `json:"worked_before,omitempty"`
+	// LikeBase says why the base may be the same build, if it may.
+	LikeBase string `json:"like_base,omitempty"`
 	// Previous names the soak of the same system before this one, if there was one.
 	Previous string `json:"previous,omitempty"`
 	// Known has the IDs or symptoms of earlier soaks' findings, each with the first soak that had
@@ -211,6 +220,8 @@ type Run struct {
 	Options map[string]string `json:"options,omitempty"`
 	// Replication says what happened to the cluster, and what that showed about the store.
 	Replication replication.Summary `json:"replication,omitzero"`
+	// Exercised counts the tries of the test's features. It is empty if the run was stopped.
+	Exercised verdict.Exercised `json:"exercised,omitempty"`
 	// Evidence says which guarantees held in it. Unpromised has the classes of faults for which the
 	// store promises nothing with its options.
 	Evidence   guarantee.Evidence `json:"evidence,omitzero"`

@@ -71,6 +71,7 @@ func (s *Soak) Sum() {
 	for _, groups := range [][]Group{s.Failures, s.Unproven} {
 		slices.SortStableFunc(groups, func(a, b Group) int { return cmp.Compare(len(b.Runs), len(a.Runs)) })
 	}
+	s.sumExercised()
 	s.sumGuarantees()
 	s.sumEarlier()
 	if s.Verdict, s.Reason = s.verdict(s.numberEntries()); s.State == Running && s.Verdict == checker.Valid {

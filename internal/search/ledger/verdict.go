@@ -16,7 +16,7 @@ import (
 // whose failures are all listed counts as valid.
 func (s *Soak) Gate() checker.Verdict {
 	switch {
-	case slices.ContainsFunc(s.Failures, func(g Group) bool { return !g.isExcused() && !g.isDoubtful() }):
+	case slices.ContainsFunc(s.Failures, func(g Group) bool { return !g.isExcused() && !g.isDoubtful() }), Broken(s) != "":
 		return checker.Invalid
 	case Shortfall(s) != "":
 		return checker.Unknown
@@ -29,6 +29,7 @@ func (s *Soak) Gate() checker.Verdict {
 func Shortfall(s *Soak) string {
 	c, checked := s.Counts, s.Counts.Valid+s.Counts.Invalid
 	unsettled, misbehaved, undecided, unguarded := s.whyUnsettled(), s.whyMisbehaved(), s.whyUndecided(), s.whyUnguarded()
+	unexercised := s.whyUnexercised()
 	var gap Run
 	if at := slices.IndexFunc(s.Runs, Unexplained); at >= 0 {
 		gap = s.Runs[at]
@@ -38,12 +39,14 @@ func Shortfall(s *Soak) string {
 		otherwise string
 	}{
 		{s.Build.Mixed == "", fmt.Sprintf("The %s proves nothing, since %s.", s.kind(), s.Build.Mixed)},
+		{s.LikeBase == "", fmt.Sprintf("The base may be the same build as the change, since %s. Give the base build its own files.", s.LikeBase)},
 		{misbehaved == "", misbehaved},
 		{checked > s.Build.Inherited, "No run has a verdict." + s.mainCause()},
 		{!s.IsSearch() || checked+c.Unknown >= s.Wanted, plural.Count(s.Wanted-checked-c.Unknown, "seed") + " did not run to the end."},
 		{!s.IsGate() || s.State == Done || s.State == Failed || c.Unmade > 0, "The gate did not run to the end."},
 		{s.State != Failed, fmt.Sprintf("The %s gave up, since its last tests could not run: %s", s.kind(), sentence(gap.Reason))},
 		{!gap.Ended(), fmt.Sprintf("Run %d may hide a failure: %s", gap.Number, sentence(gap.Reason))},
+		{unexercised == "", unexercised},
 		{len(Unconfirmed(s)) == 0, fmt.Sprintf("%s failed while Rift was listing the tests or shrinking a failure, and nothing explains that.", prose.FirstFew(Unconfirmed(s), maxNamed))},
 		{unsettled == "", unsettled},
 		{undecided == "", undecided},
@@ -133,6 +136,8 @@ func (s *Soak) verdict(findings int) (checker.Verdict, string) {
 	finished := c.Valid + c.Invalid + c.Unknown
 	unpromised := lists.Count(s.Failures, func(g Group) bool { return g.Status == NotPromised })
 	switch all, gate := plural.Count(finished, "run"), s.Gate(); {
+	case Broken(s) != "":
+		return gate, Broken(s)
 	case gate == checker.Unknown && slices.ContainsFunc(s.Failures, Group.isDoubtful),
 		gate == checker.Unknown && unpromised == len(s.Failures) && s.whyMisbehaved() != "":
 		return gate, Shortfall(s)
@@ -142,7 +147,7 @@ func (s *Soak) verdict(findings int) (checker.Verdict, string) {
 	case c.Invalid > 0 && Base(s) != "" && gate == checker.Invalid:
 		return gate, "The change has caused a failure: " + sentence(lists.First(s.Failures, Blames).Name())
 	case c.Invalid > 0 && Base(s) != "":
-		return gate, fmt.Sprintf("The change has caused no failure in %s, although old bugs showed in %d. ", all, c.Invalid) + Shortfall(s)
+		return gate, fmt.Sprintf("The change has caused no failure in %s, although old bugs showed in %d. ", all, c.Invalid) + cmp.Or(Shortfall(s), s.hiddenByBase())
 	case c.Invalid > 0:
 		reason := fmt.Sprintf("%d of %s violated a guarantee (%s).", c.Invalid, all, plural.Count(findings, "finding"))
 		if n := s.Build.Inherited; n > 0 {

@@ -132,7 +132,7 @@ func (c Case) reproduce(ctx context.Context, p *trial.Pool, b *trial.Build) (fix
 		if err != nil {
 			return fix.Result{}, err
 		}
-		if found = store.Violations(made.Report); c.shownBy(made.Report) {
+		if found = store.Violations(made.Report); c.shownBy(made) {
 			return fix.Result{Outcome: fix.Fixed, Reason: made.Report.Reason}, nil
 		}
 	}
@@ -140,10 +140,10 @@ func (c Case) reproduce(ctx context.Context, p *trial.Pool, b *trial.Build) (fix
 	return fix.Result{}, fmt.Errorf("%v was %w with any of %d seeds; the last one found %s", c.Violation, errNotReproduced, maxSeeds, last)
 }
 
-// shownBy reports whether a report has the failure that the case expects.
-func (c Case) shownBy(report checker.Report) bool {
+// shownBy reports whether a run has the failure that the case expects.
+func (c Case) shownBy(made trial.Outcome) bool {
 	if c.Symptom.Checker == "" { // an earlier release saved too little to compare symptoms
-		return slices.Contains(store.Violations(report), c.Violation)
+		return slices.Contains(store.Violations(made.Report), c.Violation)
 	}
-	return finding.Shows(report, c.Symptom)
+	return finding.Recurs(made.Run, made.Report, finding.Want{Symptom: c.Symptom})
 }

@@ -131,7 +131,7 @@ func (b brancher) try(ctx context.Context, at time.Duration) (history.BranchPoin
 			return p, fmt.Errorf("branch at %s: %w", at, err)
 		case !sameBefore(b.run.History, made.Run, at):
 			return p, fmt.Errorf("a branch differs from the run before %s, where it should leave it; `%s` shows why", at, shell.Rift("replay", b.run.Dir))
-		case finding.Shows(made.Report, b.wanted...):
+		case finding.Recurs(made.Run, made.Report, finding.InSameBuild(b.wanted...)...):
 			p.Hits++
 		}
 	}

@@ -51,8 +51,10 @@ func withLacks(run *history.Run, err error) error {
 // elsewhere concludes such a replay of a failing run. If it has missed the violation, elsewhere
 // tries the run's neighbours.
 func (r Replay) elsewhere(ctx context.Context, run *history.Run, b trial.Build, made trial.Outcome, original checker.Report) (checker.Verdict, error) {
-	recurs := func(again checker.Report) bool { // a stand-in may fail the same test in another way
-		return slices.ContainsFunc(finding.Symptoms(original), func(s finding.Symptom) bool { return finding.FailsAlike(original, again, s) })
+	recurs := func(again trial.Outcome) bool { // a stand-in may fail the same test in another way
+		return slices.ContainsFunc(finding.Symptoms(original), func(s finding.Symptom) bool {
+			return finding.FailsAlike(again.Run, original, again.Report, s)
+		})
 	}
 	out, changed := r.Pool.Out, native.Changed(run.Simulation.Depends, made.Run.Simulation.Depends)
 	if changed != "" {
@@ -65,7 +67,7 @@ func (r Replay) elsewhere(ctx context.Context, run *history.Run, b trial.Build, 
 	if runner.SameRecords(run, made.Dir) {
 		how = "with the same history, faults and logs"
 	}
-	if !recurs(made.Report) {
+	if !recurs(made) {
 		if made.Report.Verdict == checker.Invalid {
 			fmt.Fprintf(out, "the same seed fails in another way here: %s\n", made.Dir)
 		}
@@ -84,7 +86,7 @@ func (r Replay) elsewhere(ctx context.Context, run *history.Run, b trial.Build, 
 const maxNeighbours = 20
 
 // failingNeighbour returns the first of a run's neighbours in which its failure recurs.
-func (r Replay) failingNeighbour(ctx context.Context, run *history.Run, b trial.Build, recurs func(checker.Report) bool) (trial.Outcome, error) {
+func (r Replay) failingNeighbour(ctx context.Context, run *history.Run, b trial.Build, recurs func(trial.Outcome) bool) (trial.Outcome, error) {
 	pattern, err := Pattern(run)
 	neighbours := make([]history.Test, maxNeighbours)
 	for i := 0; i < len(neighbours) && err == nil; i++ {
@@ -99,7 +101,7 @@ func (r Replay) failingNeighbour(ctx context.Context, run *history.Run, b trial.
 		if err != nil {
 			return made, err
 		}
-		if recurs(made.Report) {
+		if recurs(made) {
 			return r.Pool.Keep(ctx, Of(neighbours[number], b))
 		}
 		number++

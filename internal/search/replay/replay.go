@@ -185,7 +185,7 @@ func (r Replay) warnOfOtherOperations(run *history.Run, t trial.Trial) {
 func compare(made trial.Outcome, wanted []finding.Symptom) history.Replay {
 	return history.Replay{
 		Dir: made.Dir, Verdict: made.Report.Verdict.String(), Violations: store.Violations(made.Report),
-		Reproduced: finding.Shows(made.Report, wanted...),
+		Reproduced: finding.Recurs(made.Run, made.Report, finding.InSameBuild(wanted...)...),
 	}
 }
 

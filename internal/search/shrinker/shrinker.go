@@ -18,7 +18,6 @@ import (
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/usage"
 	"rift/internal/search/ledger/finding"
-	"rift/internal/search/ledger/tally"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
 	"rift/internal/search/trial/judge"
@@ -239,10 +238,9 @@ func caseKey(c shrink.Case) string {
 // shows reports whether a run shows the failure that is being shrunk.
 func (s *Shrinker) shows(made trial.Outcome) bool {
 	if s.ForBase || s.IsOld != nil {
-		result, _ := finding.Judge(made.Run, made.Report, s.wanted)
-		return result == tally.Failed
+		return finding.Recurs(made.Run, made.Report, s.wanted)
 	}
-	return finding.Shows(made.Report, s.symptom)
+	return finding.Recurs(made.Run, made.Report, finding.InSameBuild(s.symptom)...)
 }
 
 // trialOf returns the trial that a case stands for, or an error if that is invalid.

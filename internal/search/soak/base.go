@@ -22,8 +22,11 @@ import (
 // within this share of the cost.
 const oldShare = 1.0 / 3
 
-// blamed reports whether the change has been shown to cause a failure. The soak then ends.
-func (s *Soak) blamed() bool { return slices.ContainsFunc(s.Record.Failures, ledger.Blames) }
+// blamed reports whether the change has been shown to cause a failure, or to break a feature. The
+// soak then ends.
+func (s *Soak) blamed() bool {
+	return slices.ContainsFunc(s.Record.Failures, ledger.Blames) || ledger.Broken(s.Record) != ""
+}
 
 // nextComparison returns the next job that helps to decide where a failure comes from.
 func (s *Soak) nextComparison() (job, bool) {

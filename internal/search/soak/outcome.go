@@ -117,6 +117,9 @@ func (s *Soak) note(ctx context.Context, run *ledger.Run, made trial.Outcome, fa
 			}
 		}
 	}
+	if run.Exercised = nil; failed == nil && run.Outcome != ledger.OutcomeUnmade {
+		run.Exercised = report.Exercised()
+	}
 	if made.Dir == "" {
 		if failed == nil {
 			run.Length, run.Cost = history.Duration(loaded.Length()), history.Duration(trial.Cost(loaded))

@@ -64,6 +64,8 @@ type Soak struct {
 	unreviewed int                 // results since the last review
 	reviewed   int                 // how many runs the record listed after it last omitted some
 	latest     string              // the directory of the run that has ended last, until the next review
+
+	checkingFeature bool // a job is trying a feature that has never worked
 }
 
 // Limits bound how many runs a soak has and keeps.

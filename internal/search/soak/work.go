@@ -167,6 +167,9 @@ func (s *Soak) nextJob() (job, error) {
 		return j, nil
 	}
 	if s.unreviewed == 0 {
+		if j, ok := s.nextFeatureCheck(); ok {
+			return j, nil
+		}
 		if j, ok := s.nextMeasurement(); ok {
 			return j, nil
 		}

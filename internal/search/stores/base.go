@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"rift/harness"
 	"rift/harness/custom"
 	"rift/harness/history"
 	"rift/internal/base/cli/terminal"
@@ -55,8 +56,9 @@ func (s Series) builds() (b change.Builds, base runspec.Spec, err error) {
 }
 
 // CheckBase returns an error unless the base build of a prepared series starts, and is another
-// build than its own. A build that is compared with itself would have no new failure.
-func (s Series) CheckBase(ctx context.Context, p *trial.Pool) error {
+// build than its own. A build that is compared with itself would have no new failure, so if that
+// remains possible, the soak of the series cannot pass.
+func (s *Series) CheckBase(ctx context.Context, p *trial.Pool) error {
 	b, base, err := s.builds()
 	if err != nil {
 		return err
@@ -89,10 +91,16 @@ func (s Series) CheckBase(ctx context.Context, p *trial.Pool) error {
 	case err != nil, !maps.Equal(again.Run.Simulation.Depends, made.Run.Simulation.Depends): // the soak reports the error
 	case s.Cluster == history.Simulated && strings.HasPrefix(other, "/usr/local/"): // installing the base may have replaced the change
 		return itself
-	default:
-		fmt.Fprintf(p.Err, "rift: warning: the base seems to be the same build as the change, since both run %s\n", terminal.Escape(other))
+	case s.Cluster == history.Simulated || slices.Equal(ownFiles(s.System, s.Options, b.Own), ownFiles(base.System, runspec.Options{}, *b.Base)):
+		s.likeBase = fmt.Sprintf("both run %s with the same files", other)
+		fmt.Fprintf(p.Err, "rift: note: this soak cannot pass, since the change and its base %s\n", terminal.Escape(s.likeBase))
 	}
 	return nil
+}
+
+// ownFiles returns the paths of a build's files, apart from its system file.
+func ownFiles(s harness.System, o runspec.Options, b trial.Build) []string {
+	return slices.DeleteFunc(runspec.FilesOf(s, o), func(path string) bool { return runspec.SameFile(path, b.SystemFile) })
 }
 
 // discard removes a run directory, and its parent unless that has other runs.

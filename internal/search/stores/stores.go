@@ -143,6 +143,7 @@ func (s *Subject) beginChange(plan *soak.Plan) error {
 		plan.Program, plan.Project = runspec.Describe(system, builds.Own.Program), filepath.Dir(cmp.Or(builds.Own.Program, builds.Own.SystemFile))
 	}
 	if builds.Base != nil {
+		s.record.LikeBase = cmp.Or(s.series.likeBase, s.record.LikeBase) // a resumed soak has not checked again
 		baseProgram = runspec.NodesRun(base.System, builds.Base.Program)
 		fmt.Fprintln(s.progress, "base", terminal.Escape(runspec.Describe(base.System, builds.Base.Program)))
 	}

@@ -79,6 +79,11 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 		problem := &render.JUnitProblem{Message: why, Type: string(ledger.OutcomeUnknown)}
 		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "the whole soak", Class: suite.Name, Time: render.JUnitTime(0), Error: problem})
 	}
+	if broken := ledger.Broken(s.Soak); broken != "" {
+		suite.Failures++
+		problem := &render.JUnitProblem{Message: broken, Type: string(ledger.OutcomeInvalid)}
+		suite.Cases = append(suite.Cases, render.JUnitCase{Name: "the whole soak", Class: suite.Name, Time: render.JUnitTime(0), Failure: problem})
+	}
 	suite.Tests = len(suite.Cases)
 	return render.WriteJUnit(w, suite)
 }

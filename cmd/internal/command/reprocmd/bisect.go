@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -44,7 +42,8 @@ func (a app) bisectCommand() *cobra.Command {
 		Short: "Find the commit that caused a failure, under 'git bisect run'",
 		Long: `Finds out whether the commit that is checked out has the failure of the run in DIR,
 and ignores all others. The command after -- builds your store. Rift then tests
-this checkout's system file, with the run's seed and with other timing.
+this checkout's system file, with the run's seed and with other timing. A good
+commit must also pass similar faults, as a fix must for 'rift replay --bin'.
 
 Use the directory of a finding, since a shrunk run fails more often. The first
 step measures how often the run's own build fails, and saves that in DIR.
@@ -52,7 +51,8 @@ step measures how often the run's own build fails, and saves that in DIR.
 Exit codes, as git bisect expects them:
   0    good: the commit passes the test often enough, and never fails it
   1    bad: it has the failure
-  125  skip: it does not build or start, or the result is unknown
+  125  skip: it does not build or start, BUILD does not write its program, or the
+       result is unknown
   255  any other error, which stops the bisection`,
 		Example:     "  git bisect start HEAD v1.0\n  git bisect run rift bisect store/latest -- make",
 		Annotations: map[string]string{command.Aborts: "true"},
@@ -135,29 +135,27 @@ func (o bisectFlags) measure(ctx context.Context, pool *trial.Pool, run *history
 
 // testCommit builds the checkout, and runs a reproducer on it.
 func (a app) testCommit(ctx context.Context, pool *trial.Pool, run *history.Run, r ledger.Reproducer, o bisectFlags) (result fix.Result, err error) {
-	began := time.Now().Add(-time.Second) // file times are coarse
-	if len(o.build) > 0 {
-		build := exec.CommandContext(ctx, o.build[0], o.build[1:]...)
-		if build.Stdout, build.Stderr = terminal.Unfolded(a.Out), terminal.Unfolded(a.Err); build.Err != nil {
-			return result, build.Err
-		} else if err := build.Run(); err != nil {
-			return result, fmt.Errorf("the commit does not build: %s: %w", shell.Line(o.build), err)
-		}
-	}
 	b := trial.Build{SystemFile: cmp.Or(o.system, runspec.FileInCheckout(run)), Program: o.program}
+	if len(o.build) > 0 {
+		if err := a.buildCommit(ctx, o.build, trial.Trial{Test: r.Test, Build: withSystemOf(run, b)}); err != nil {
+			return result, err
+		}
+		b.SystemFile = cmp.Or(b.SystemFile, runspec.FileInCheckout(run)) // the build may have written it
+	}
 	if b.SystemFile+b.Program == "" {
 		return result, errors.New("this checkout lacks the run's system file; pass --system, or the program with --bin")
 	}
-	b.SystemFile = cmp.Or(b.SystemFile, run.Test.SystemFile)
+	b = withSystemOf(run, b)
 	spec, err := trial.Trial{Test: r.Test, Build: b}.Spec()
 	if err != nil {
 		return result, err
 	}
 	fmt.Fprintln(a.Out, "program", terminal.Escape(runspec.Describe(spec.System, b.Program)))
-	if program := runspec.NodesRun(spec.System, b.Program); len(o.build) > 0 {
-		if info, err := os.Stat(program); err == nil && info.ModTime().Before(began) {
-			fmt.Fprintf(a.Err, "rift: warning: the build has not changed %s; check that it writes there\n", terminal.Escape(program))
-		}
-	}
 	return change.Check(ctx, pool, r, b, change.Bisecting)
+}
+
+// withSystemOf returns a build with the run's saved system file, unless it has one of its own.
+func withSystemOf(run *history.Run, b trial.Build) trial.Build {
+	b.SystemFile = cmp.Or(b.SystemFile, run.Test.SystemFile)
+	return b
 }

@@ -23,12 +23,12 @@ import (
 	"rift/reports"
 )
 
-// Edits of the solo store. Those that refuse requests still pass the check of readiness.
+// Edits of the solo store.
 var (
 	noSync        = edit{"nothing is synced", `if (fdatasync(fd))`, `if (0)`}
 	exitsAtOnce   = edit{"it does not start", "limit = atoi(argv[2]);", `die("no license");`}
-	refusesWrites = edit{"writes are refused", "int status = 412;", `int status = 412; if (op == PUT && !memmem(command.p, command.len, "rift", 4)) return 500;`}
-	refusesReads  = edit{"reads are refused", "int status = 412;", `int status = 412; if (op == GET && !memmem(command.p, command.len, "rift", 4)) return 500;`}
+	refusesWrites = refuses("PUT")
+	refusesReads  = refuses("GET")
 	neverRestarts = edit{"a lock file stays", "limit = atoi(argv[2]);", `limit = atoi(argv[2]); if (open("lock", O_CREAT | O_EXCL, 0644) < 0) die("locked");`}
 	crashesOnce   = edit{"it crashes once", "int status = 412;", `int status = 412; if (applied == 3 && open("crashed", O_CREAT | O_EXCL, 0644) >= 0) abort();`}
 	forgets       = edit{"nothing is recovered", "sync_dir();\n\tBuf table", `unlink("table"), unlink("log"); Buf table`}

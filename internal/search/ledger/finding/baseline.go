@@ -24,6 +24,8 @@ type Baseline struct {
 	// Own and Base count the tries with other timing. There are none if the same seed has failed.
 	Own  tally.Tally `json:"own,omitzero"`
 	Base tally.Tally `json:"base,omitzero"`
+	// AtLeast, if not 0, is the number of anomalies from which a try has counted as failed.
+	AtLeast int `json:"at_least,omitempty"`
 	// Race is the function in which threads were held when the base failed, if the tries named one.
 	Race string `json:"race,omitempty"`
 	// Obstacle is a sentence that says why the tries prove nothing, if their number does not.
@@ -49,6 +51,9 @@ func (b Baseline) String() string {
 		return b.Obstacle
 	case b.Excuses() && b.Base.Tries == 0:
 		return "The base build fails the same test in the same way."
+	case b.AtLeast > 0:
+		return fmt.Sprintf("The base build fails too, but does less harm. This build has at least %d such violations in %d of %d tries, and the base build in %d of %d.",
+			b.AtLeast, b.Own.Failed, b.Own.Tries, b.Base.Failed, b.Base.Tries)
 	}
 	return fmt.Sprintf("With other timing, this build fails %d of %d tries, and the base build %d of %d.", b.Own.Failed, b.Own.Tries, b.Base.Failed, b.Base.Tries)
 }

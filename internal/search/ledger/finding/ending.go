@@ -96,12 +96,12 @@ func Assertion(report checker.Report, test Symptom) (place, message string) {
 	return place, message
 }
 
-// FailsAlike reports whether a second report shows a symptom of the first. A test must also fail at
-// the same place, and with the same message.
-func FailsAlike(first, second checker.Report, s Symptom) bool {
+// FailsAlike reports whether the repetition of a run has a symptom of that run, given the reports of
+// both. A test must also fail at the same place, and with the same message.
+func FailsAlike(repetition *history.Run, first, second checker.Report, s Symptom) bool {
 	how := func(r checker.Report) string {
 		place, _ := Assertion(r, s)
 		return place + lists.Join(Anomalies(r, s), "\n", func(a checker.Anomaly) string { return lastWords(a.Steps) })
 	}
-	return Shows(second, s) && (!s.IsTest() || how(first) == how(second))
+	return Recurs(repetition, second, InSameBuild(s)...) && (!s.IsTest() || how(first) == how(second))
 }

@@ -39,6 +39,10 @@ type Failure struct {
 	Violates []guarantee.Violation `json:"violates,omitempty"`
 	// Involves lists the client functions that show it; see [Want].
 	Involves []string `json:"involves,omitempty"`
+	// Anomalies is how many of its kind the run had, such as the number of lost writes.
+	Anomalies int `json:"anomalies,omitempty"`
+	// Worked lists the features of the test that it may depend on; see [Want].
+	Worked []verdict.Feature `json:"worked,omitempty"`
 	// Feature is the special feature of the store that was in use if replicas diverged. Any
 	// workload can show that, so it does not explain a divergence without that feature.
 	Feature history.Feature `json:"feature,omitempty"`
@@ -178,7 +182,7 @@ func Symptoms(report checker.Report) []Symptom {
 // it returns what [Record] has saved.
 func Of(run *history.Run, report checker.Report) (all []Failure) {
 	for _, s := range distinct(report) {
-		f := describe(run, s, run.Points)
+		f := describe(run, report, s, run.Points)
 		f.Violates = violations(run, report, s.members)
 		if shrunk := recorded(run.Dir, s.Symptom); shrunk.Checker != "" {
 			shrunk.Violates = withShrunk(f.Violates, Violations(shrunk))
@@ -197,11 +201,12 @@ func Of(run *history.Run, report checker.Report) (all []Failure) {
 }
 
 // describe returns the failure that a run shows. points says which crash points are rare.
-func describe(run *history.Run, s sighting, points history.CrashPoints) Failure {
+func describe(run *history.Run, report checker.Report, s sighting, points history.CrashPoints) Failure {
 	f := Failure{
 		Symptom: s.Symptom, Also: s.also, Faults: faultsOf(run, points, seenAt(run, s.anomaly)), Held: heldIn(run.Test),
 		Nodes: run.Test.Nodes, Story: append(LeadUp(run, s.anomaly, Traces(run, s.anomaly, logline.Read(run))), s.anomaly.Summary),
-		Exit: exitOf(run, s.anomaly), Source: raceOf(run, s.anomaly), Involves: involved(run, s.anomaly),
+		Exit: exitOf(run, s.anomaly), Source: raceOf(run, s.anomaly), Involves: involved(run, s.anomaly), Worked: worked(report, s.Symptom),
+		Anomalies: CountOf(report, s.Symptom),
 	}
 	if f.is(verdict.Replicas) && slices.Equal(run.Test.Guarantees, []history.Guarantee{history.OtherResults}) {
 		f.Feature = run.Test.Feature

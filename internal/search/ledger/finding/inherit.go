@@ -16,12 +16,12 @@ func Inherit(run *history.Run, report checker.Report, earlier Failure) error {
 		return nil
 	}
 	for _, s := range distinct(report) {
-		f := describe(run, s, run.Points)
+		f := describe(run, report, s, run.Points)
 		f.Violates, f.Shrunk = violations(run, report, s.members), Itself
 		switch {
 		case earlier.Want().is(symptomsOf(s.members), f.Violates):
 			if own, ok := lists.Find(s.members, func(m sighting) bool { return m.Like(earlier.Symptom) }); ok {
-				f.Symptom, f.Involves = own.Symptom, involved(run, own.anomaly)
+				f.Symptom, f.Involves, f.Worked = own.Symptom, involved(run, own.anomaly), worked(report, own.Symptom)
 			}
 			f.Minimal, f.Inherited, f.Source, f.Aliases, f.Beside = true, true, earlier.Source, earlier.Aliases, earlier.Beside
 			f.Faults, f.Held, f.Violates = earlier.Faults, earlier.Held, earlier.Violates

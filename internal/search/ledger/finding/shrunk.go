@@ -40,7 +40,7 @@ func Record(s Shrinking) error {
 	if at < 0 {
 		return nil
 	}
-	f := describe(s.To, found[at], s.From.Points)
+	f := describe(s.To, s.Report, found[at], s.From.Points)
 	var members []sighting
 	for _, family := range families(s.Report) {
 		if slices.Contains(symptomsOf(family.members), f.Symptom) {

@@ -40,8 +40,7 @@ func (s Symptom) String() string {
 
 // Like reports whether two symptoms look alike. Crashes do if they have the same error and
 // function, and other violations if the same thing went wrong, such as a write that is missing from
-// a read. That is enough to replay, shrink and group failures. Whether another build has a failure
-// is for [Judge] to say.
+// a read. That is enough to group failures. Whether a run has a failure is for [Recurs] to say.
 func (s Symptom) Like(other Symptom) bool {
 	if s.IsTest() && other.IsTest() {
 		return s.isSameTest(other)
@@ -180,14 +179,7 @@ func symptomOf(r checker.Result, a checker.Anomaly) Symptom {
 	return s
 }
 
-// Shows reports whether a report has a failure like one with any of some symptoms. That may be
-// among the violations that go with one of its [Symptoms].
-func Shows(report checker.Report, symptoms ...Symptom) bool {
-	return slices.ContainsFunc(symptoms, func(s Symptom) bool { return len(Anomalies(report, s)) > 0 })
-}
-
-// Anomalies returns the anomalies of a report that are like a symptom. A run shows a failure if it
-// has any.
+// Anomalies returns the anomalies of a report that are like a symptom.
 func Anomalies(report checker.Report, s Symptom) (all []checker.Anomaly) {
 	for _, seen := range sightings(report.Results...) {
 		if seen.Like(s) {
@@ -195,6 +187,13 @@ func Anomalies(report checker.Report, s Symptom) (all []checker.Anomaly) {
 		}
 	}
 	return all
+}
+
+// CountOf returns how many anomalies of a symptom's kind its checker has counted in a report. That
+// may be more than the report lists.
+func CountOf(report checker.Report, s Symptom) int {
+	r, _ := resultOf(report, s.Checker)
+	return r.Counts[s.Anomaly]
 }
 
 // Causes names the violations of a report in one string, as lists of known failures do: each

@@ -2,7 +2,6 @@ package finding
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"rift/checker"
@@ -11,7 +10,6 @@ import (
 	"rift/internal/base/lists"
 	"rift/internal/history/faultclass"
 	"rift/internal/history/injection"
-	"rift/internal/history/lastwrite"
 	"rift/internal/history/missed"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/guarantee"
@@ -26,15 +24,26 @@ type Want struct {
 	Breaks guarantee.Name `json:"breaks,omitempty"`
 	// Involves lists the client functions that show it. If it is empty, any of them may matter.
 	Involves []string `json:"involves,omitempty"`
+	// Worked lists the features of the test that worked in the failing run. A build may pass only
+	// because one of them no longer works.
+	Worked []verdict.Feature `json:"worked,omitempty"`
 	// Without has classes of faults that it does not need. A failure after those is another.
 	Without faultclass.Set `json:"-"`
 
 	mayBeLost bool // see ToFix
+	sameBuild bool // see InSameBuild
+}
+
+// InSameBuild describes the failures with some symptoms, for a search in further runs of the build
+// that had them. No function of that build has been renamed, and no error reworded. Such runs may
+// be shrunk or end early, so they need not show which guarantee the failure breaks.
+func InSameBuild(symptoms ...Symptom) []Want {
+	return lists.Map(symptoms, func(s Symptom) Want { return Want{Symptom: s, sameBuild: true} })
 }
 
 // Want describes the failure as its smallest run shows it.
 func (f Failure) Want() Want {
-	w := Want{Symptom: f.Symptom, Involves: f.Involves}
+	w := Want{Symptom: f.Symptom, Involves: f.Involves, Worked: f.Worked}
 	if len(f.Violates) > 0 {
 		w.Breaks = f.Violates[0].Guarantee
 	}
@@ -49,7 +58,7 @@ func (f Failure) Want() Want {
 func (f Failure) Divergence() (all []Want) {
 	for _, v := range f.Also {
 		if s := (Symptom{Violation: v}); s.is(verdict.Replicas) && f.family() == wrongData && !breaks(f.Violates, guarantee.Durability) {
-			all = append(all, Want{Symptom: s, Breaks: guarantee.Replicas, Involves: f.Involves})
+			all = append(all, Want{Symptom: s, Breaks: guarantee.Replicas, Involves: f.Involves, Worked: f.Worked})
 		}
 	}
 	return all
@@ -58,7 +67,7 @@ func (f Failure) Divergence() (all []Want) {
 // Wants describes each failure of a run as that run shows it, in the order of [Of].
 func Wants(run *history.Run, report checker.Report) []Want {
 	return lists.Map(distinct(report), func(s sighting) Want {
-		return Failure{Symptom: s.Symptom, Violates: violations(run, report, s.members), Involves: involved(run, s.anomaly)}.Want()
+		return Failure{Symptom: s.Symptom, Violates: violations(run, report, s.members), Involves: involved(run, s.anomaly), Worked: worked(report, s.Symptom)}.Want()
 	})
 }
 
@@ -76,20 +85,6 @@ func ToFix(run *history.Run, report checker.Report) []Want {
 	return wants
 }
 
-// involved returns the functions of an anomaly's successful operations. It returns nil if those are
-// only reads, since the anomaly then does not say which writes it needs.
-func involved(run *history.Run, a checker.Anomaly) (functions []string) {
-	for _, o := range operations(run.History, a.Ops) {
-		if o.Type == history.OK {
-			functions = lists.AddOnce(functions, lastwrite.FunctionOf(o))
-		}
-	}
-	if !slices.ContainsFunc(functions, func(f string) bool { return !run.Test.IsRead(f) }) {
-		return nil
-	}
-	return functions
-}
-
 // is reports whether a failure with some symptoms and violations is the wanted one. This is the one
 // definition of the same failure.
 //
@@ -97,7 +92,8 @@ func involved(run *history.Run, a checker.Anomaly) (functions []string) {
 // enough. Wrong data must break the same guarantee, and lost writes never pass for anything milder.
 func (w Want) is(symptoms []Symptom, violated []guarantee.Violation) bool {
 	like := slices.ContainsFunc(symptoms, func(s Symptom) bool {
-		return s.Like(w.Symptom) && (s.namesLoss() || !w.namesLoss()) || w.Function != "" && s.Violation == w.Violation && (s.Function == w.Function || s.Detail == w.Detail)
+		renamed := !w.sameBuild && w.Function != "" && s.Violation == w.Violation && (s.Function == w.Function || s.Detail == w.Detail)
+		return s.Like(w.Symptom) && (s.namesLoss() || !w.namesLoss()) || renamed
 	})
 	if slices.ContainsFunc(violated, func(v guarantee.Violation) bool { return v.Guarantee == w.Breaks && v.Faults&w.Without != 0 }) {
 		return false
@@ -130,21 +126,42 @@ func symptomsOf(all []sighting) []Symptom {
 	return lists.Map(all, func(s sighting) Symptom { return s.Symptom })
 }
 
+// Recurs reports whether a run violates a guarantee with one of the wanted failures.
+func Recurs(run *history.Run, report checker.Report, wanted ...Want) bool {
+	recurs, _ := lookFor(run, report, wanted)
+	return recurs
+}
+
+// lookFor reports whether a run has one of the wanted failures, or else another failure that may
+// hide one.
+func lookFor(run *history.Run, report checker.Report, wanted []Want) (recurs, hidden bool) {
+	needsGuarantees := slices.ContainsFunc(wanted, func(w Want) bool { return w.Breaks != "" })
+	for _, s := range families(report) {
+		var violated []guarantee.Violation
+		if needsGuarantees { // they take a pass over the history
+			violated = violations(run, report, s.members)
+		}
+		symptoms := symptomsOf(s.members)
+		if slices.ContainsFunc(wanted, func(w Want) bool { return w.is(symptoms, violated) }) {
+			return true, false
+		}
+		hidden = hidden || slices.ContainsFunc(wanted, func(w Want) bool { return w.isHiddenBy(symptoms, violated) })
+	}
+	return false, hidden || report.Verdict == checker.Invalid && lacksFinalReads(report)
+}
+
 // Judge returns what a run shows about some failures. If that is no evidence, it also says why, in
 // a sentence. A run that passes may still have a violation that has nothing to do with them.
 //
 // A shrunk run has too few operations for a valid verdict. So a pass needs only that the checkers
-// which found the failures are satisfied, that the operations which those involved have succeeded,
-// that the data could be read, and that the store did not misbehave.
+// which found the failures are satisfied, that the run has exercised what the failures need, that
+// no evidence was lost, that the data could be read, and that the store did not misbehave.
 func Judge(run *history.Run, report checker.Report, wanted ...Want) (_ tally.Result, why string) {
-	hidden := report.Verdict == checker.Invalid && lacksFinalReads(report)
-	for _, s := range families(report) {
-		symptoms, violated := symptomsOf(s.members), violations(run, report, s.members)
-		if slices.ContainsFunc(wanted, func(w Want) bool { return w.is(symptoms, violated) }) {
-			return tally.Failed, ""
-		}
-		hidden = hidden || slices.ContainsFunc(wanted, func(w Want) bool { return w.isHiddenBy(symptoms, violated) })
+	recurs, hidden := lookFor(run, report, wanted)
+	if recurs {
+		return tally.Failed, ""
 	}
+	exercised := report.Exercised()
 	misbehaviour := Misbehaviour(run, report)
 	for _, f := range misbehaviour {
 		if slices.ContainsFunc(wanted, func(w Want) bool { return w.Symptom == f.Symptom }) {
@@ -158,6 +175,8 @@ func Judge(run *history.Run, report checker.Report, wanted ...Want) (_ tally.Res
 		return tally.Unreadable, prose.Lead(misbehaviour[0].Story[0])
 	case len(misbehaviour) > 0:
 		return tally.Inconclusive, prose.Lead(misbehaviour[0].Story[0])
+	case len(exercised.Lost()) > 0:
+		return tally.Inconclusive, exercised.Lost()[0].Missing()
 	case lacksFinalReads(report) && !mayRefuse(run, report), recovery.Counts["stuck"] > 0, run.Test.Exec != nil && report.Verdict == checker.Unknown:
 		return tally.Inconclusive, prose.Lead(report.Reason)
 	}
@@ -168,31 +187,14 @@ func Judge(run *history.Run, report checker.Report, wanted ...Want) (_ tally.Res
 		if own, ran := resultOf(report, w.Checker); w.Checker != "" && (!ran || own.Verdict == checker.Unknown) {
 			return tally.Inconclusive, prose.Lead(cmp.Or(own.Summary, report.Reason))
 		}
-		if why := w.whyUntested(run, report); why != "" {
-			return tally.Untested, why
+		if missing := w.untested(exercised); len(missing) > 0 {
+			return tally.Untested, missing[0].Missing()
 		}
+	}
+	if stats, ran := resultOf(report, "stats"); ran && stats.Verdict != checker.Valid && len(exercised.NeverWorked()) == 0 {
+		return tally.Untested, prose.Lead(stats.Summary) // the run has no operations
 	}
 	return tally.Passed, ""
-}
-
-// whyUntested says which of the failure's operations have never succeeded in a run, or returns "".
-func (w Want) whyUntested(run *history.Run, report checker.Report) string {
-	ops, _ := run.History.Operations() // the checkers report a malformed history
-	if len(w.Involves) == 0 {
-		if stats, ran := resultOf(report, "stats"); ran && stats.Verdict != checker.Valid {
-			return prose.Lead(stats.Summary)
-		}
-		if slices.ContainsFunc(ops, lastwrite.CouldCreate) {
-			w.Involves = []string{lastwrite.Create} // that checker counts it as a cas
-		}
-	}
-	succeeded := lists.Filter(ops, func(o history.Operation) bool { return o.Type == history.OK && !lastwrite.FoundEmpty(o) })
-	for _, f := range w.Involves {
-		if !slices.Contains(lists.Map(succeeded, lastwrite.FunctionOf), f) {
-			return fmt.Sprintf("No %s ever succeeded.", f)
-		}
-	}
-	return ""
 }
 
 func resultOf(report checker.Report, name string) (checker.Result, bool) {

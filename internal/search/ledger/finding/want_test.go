@@ -1,6 +1,7 @@
 package finding
 
 import (
+	"context"
 	"slices"
 	"testing"
 	"time"
@@ -21,6 +22,11 @@ func addAndList(dir string, add history.Type) *history.Run {
 	return &history.Run{Dir: dir, Test: history.Test{Nodes: 2, Reads: []string{"list"}}, History: history.History{
 		{Type: history.Invoke, F: "add"}, {Index: 1, Type: add, F: "add"}, {Index: 2, Type: history.Invoke, F: "list"}, {Index: 3, Type: history.OK, F: "list"},
 	}}
+}
+
+// withStats returns the report of a run with some results, and with the counts of its functions.
+func withStats(run *history.Run, results ...checker.Result) checker.Report {
+	return checker.NewReport(append(results, checker.Stats{}.Check(context.Background(), run.History)), nil)
 }
 
 func TestAPassNeedsEvidenceAndAFailureTheSameGuarantee(t *testing.T) {
@@ -46,7 +52,8 @@ func TestAPassNeedsEvidenceAndAFailureTheSameGuarantee(t *testing.T) {
 		{diverged, history.OK, []checker.Result{lost, diverged}, tally.Hidden},
 	} {
 		wanted := Wants(addAndList("", history.OK), checker.NewReport([]checker.Result{c.wanted}, nil))
-		if got, why := Judge(addAndList("", c.add), checker.NewReport(c.results, nil), wanted...); got != c.want {
+		run := addAndList("", c.add)
+		if got, why := Judge(run, withStats(run, c.results...), wanted...); got != c.want {
 			t.Errorf("case %d: got %d (%s), want %d", i, got, why, c.want)
 		}
 	}
@@ -56,8 +63,9 @@ func TestAClientWithoutCreateCanPass(t *testing.T) {
 	create := []byte("[null,1]")
 	run := &history.Run{History: history.History{
 		{Type: history.Invoke, F: "cas", Value: create}, {Index: 1, Type: history.Fail, F: "cas", Value: create, Error: lastwrite.ErrNoCreate.Error()},
+		{Index: 2, Type: history.Invoke, F: "cas", Value: []byte("[1,2]")}, {Index: 3, Type: history.OK, F: "cas", Value: []byte("[1,2]")},
 	}}
-	if got, why := Judge(run, checker.Report{Verdict: checker.Valid}, Want{}); got != tally.Passed {
+	if got, why := Judge(run, withStats(run), Want{}); got != tally.Passed {
 		t.Errorf("got %d: %s", got, why)
 	}
 }
@@ -72,7 +80,7 @@ func TestAnOrdinaryCasIsNoEvidenceAboutCreate(t *testing.T) {
 			run.History[i].Index = i
 		}
 		for _, w := range []Want{{}, {Involves: []string{"create"}}} {
-			if got, why := Judge(run, checker.Report{Verdict: checker.Valid}, w); got != want {
+			if got, why := Judge(run, withStats(run), w); got != want {
 				t.Errorf("a create that ends with %v gives %d for %+v: %s", outcome, got, w, why)
 			}
 		}
@@ -82,7 +90,7 @@ func TestAnOrdinaryCasIsNoEvidenceAboutCreate(t *testing.T) {
 func TestAnAbandonThatGetsNoValueIsNoEvidence(t *testing.T) {
 	for value, want := range map[string]tally.Result{"7": tally.Passed, "null": tally.Untested} {
 		run := &history.Run{History: history.History{{Type: history.Invoke, F: "abandon"}, {Index: 1, Type: history.OK, F: "abandon", Value: []byte(value)}}}
-		if got, why := Judge(run, checker.Report{Verdict: checker.Valid}, Want{Involves: []string{"abandon"}}); got != want {
+		if got, why := Judge(run, withStats(run), Want{Involves: []string{"abandon"}}); got != want {
 			t.Errorf("an abandon of %s gives %d: %s", value, got, why)
 		}
 	}

@@ -36,6 +36,9 @@ func OfFix(build, control Tally) Answer {
 	return Undecided
 }
 
+// Clearly is the factor by which a change must have raised the rate or the harm of an old failure.
+const Clearly = 4
+
 // OfBase is the rule for the base of a change, whose control is the changed build. The base needs
 // about as many failures as the change, since a single one may be that of an old bug with the same
 // symptom. If no further tries can follow, it is enough that the change has not clearly more.
@@ -43,14 +46,13 @@ func OfBase(base, changed Tally, last bool) Answer {
 	// maxChance is how likely it may be that two equal builds differ as much as a change that gets
 	// the blame. Few old failures get that far, since most recur with the same seed.
 	const maxChance = 5e-4
-	const clearly = 4 // the factor by which a change must have raised the rate of an old failure
 	ratio := float64(changed.Failed*base.Tries) / float64(max(1, base.Failed*changed.Tries))
 	switch differs := chance(base, changed) <= maxChance; {
 	case differs && base.Failed == 0:
 		return Absent
-	case differs && ratio >= clearly:
+	case differs && ratio >= Clearly:
 		return Rarer
-	case base.Failed > 0 && ratio < clearly && (last || ratio <= float64(base.Failed)):
+	case base.Failed > 0 && ratio < Clearly && (last || ratio <= float64(base.Failed)):
 		return Present
 	}
 	return Undecided
