@@ -375,10 +375,14 @@ func MajorityOf(r *history.Run) Checker { return runs.MajorityOf(r) }
 // Trace comes from [ReadTrace], and Phases from the [history.Run].
 type Invariants = replicas.Invariants
 
-// InvariantsOf returns the [Invariants] of a run, or nil if it shows nothing that they apply to.
-// Without the reference node's trace, they are checked on the nodes' logs and views. The note is
-// not empty if the views would violate a rule that may not apply to them.
-func InvariantsOf(r *history.Run) (c Checker, note string) { return replicas.InvariantsOf(r) }
+// An Observation is what the views and logs of a run show about its nodes. Invariants is the
+// checker for the transitions that they prove, or nil if no invariant applies to any. Suspicions
+// has what they only suggest, and Notes says which logs were skipped. Exercised counts the patterns
+// and the fields of views, and Advice says what to do if one of those never worked.
+type Observation = replicas.Observation
+
+// Observe reads the reference node's trace if a run has one, and otherwise its logs and views.
+func Observe(r *history.Run) Observation { return replicas.Observe(r) }
 
 // Assertions returns the names of the invariants that [Invariants] checks.
 func Assertions() (names []string) { return replicas.Assertions() }

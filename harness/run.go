@@ -272,7 +272,8 @@ func (r *run) describe() {
 		r.Test.Launches[node] = commandLine(l, exchange.SecretsOf(r.System, r.Test))
 	}
 	Promise(r.System, &r.Test)
-	r.Test.Invariants = new(TraitsOf(r.System).Invariants)
+	traits := TraitsOf(r.System)
+	r.Test.Invariants, r.Test.ViewFields = &traits.Invariants, traits.ViewFields
 }
 
 func (r *run) saveTest() error {

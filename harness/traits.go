@@ -48,6 +48,9 @@ type Traits struct {
 
 	// Invariants says where the system shows its elections.
 	Invariants history.Invariants
+	// ViewFields lists what the nodes report in their views. A run is not valid if no view had one
+	// of these fields.
+	ViewFields []history.ViewField
 
 	// MustHit makes a run invalid if a "sometimes" or "reachable" assertion in the system's code
 	// was never hit.

@@ -136,12 +136,17 @@ func TestViewsReportAPositionAndAHash(t *testing.T) {
 	responses := map[string]string{
 		"/status": `{"leader": "n1", "raft": {"term": "3", "applied": 17}, "crc": 99}`,
 		"/own":    `{"leader": "n1", "state_hash": "99"}`,
+		"/new":    `{"leader": "n1", "term": 0, "applied": 0, "crc": 0}`,
 	}
 	for request, want := range map[string]history.View{
 		"{get: /status, value: .leader, term: .raft.term, revision: .raft.applied, hash: .crc}": {
 			State: harness.StateLeader, Leader: "n1", Term: 3, Revision: 17, StateHash: "99",
 		},
-		"{get: /status, revision: .raft.applied}": {State: history.Up, Revision: 17},
+		"{get: /new, value: .leader, term: .term, revision: .applied, hash: .crc}": {
+			State: harness.StateLeader, Leader: "n1", Blank: []history.ViewField{history.TermField, history.RevisionField, history.HashField},
+		},
+		"{get: /new, value: .leader, term: .epoch, revision: .index, hash: .crc}": {State: harness.StateLeader, Leader: "n1"},
+		"{get: /status, revision: .raft.applied}":                                 {State: history.Up, Revision: 17},
 		"GET /own":                          {State: harness.StateLeader, Leader: "n1"}, // the hash has no position
 		"{get: /status, revision: .leader}": {},
 		"{get: /status, revision: .raft.applied, hash: .sum}": {},

@@ -33,6 +33,7 @@ func (s *System) Traits() harness.Traits {
 		StopLines:      s.file.Stops,
 		VersionLine:    s.file.VersionLine,
 		Invariants:     s.invariants(),
+		ViewFields:     s.viewFields(),
 		MustHit:        s.MustHit(),
 	}
 }
@@ -45,6 +46,20 @@ func (s *System) invariants() history.Invariants {
 		i.Terms = history.OtherTerms
 	}
 	return i
+}
+
+// viewFields returns the fields for which the system file's view request has a path.
+func (s *System) viewFields() (fields []history.ViewField) {
+	q := s.file.Client.HTTP[view]
+	for field, path := range map[history.ViewField]string{
+		history.LeaderField: q.Value, history.TermField: q.Term, history.RevisionField: q.Revision, history.HashField: q.Hash,
+	} {
+		if path != "" {
+			fields = append(fields, field)
+		}
+	}
+	slices.Sort(fields)
+	return fields
 }
 
 // Survives returns the guarantees in the system file. A durable store survives power failures,

@@ -5,7 +5,7 @@ package history
 // and the logs of the libraries that Rift recognizes.
 type Invariants struct {
 	Off bool `json:"off,omitempty"` // the rules do not apply to the system
-	// what the terms in views are; empty: they count if they behave like election terms
+	// what the terms in views are; empty if the system does not say
 	Terms Terms `json:"terms,omitempty"`
 
 	// Regular expressions for lines that a node logs. Their named groups have the values.
@@ -13,6 +13,10 @@ type Invariants struct {
 	Vote   string `json:"vote,omitempty"`   // it has voted for a candidate, or got a voter's vote
 	Term   string `json:"term,omitempty"`   // it is in a term
 	State  string `json:"state,omitempty"`  // its state has a hash at a revision
+
+	// The nodes log each line once and in order, and a vote or an election only after they have
+	// stored it. The lines of a library come from a single group.
+	TrustLogs bool `json:"trust_logs,omitempty"`
 }
 
 // Terms says what [View.Term] means in a system.

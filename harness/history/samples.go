@@ -18,6 +18,8 @@ type View struct {
 	StateHash string   `json:"state_hash,omitempty"`
 	Snapshot  uint64   `json:"snapshot,omitempty"`
 	Voters    []string `json:"voters,omitempty"`
+	// the fields that the response had, although their values above are 0 or empty
+	Blank []ViewField `json:"blank,omitempty"`
 	// clients do not use nodes of its role, so it does not count towards the verdict
 	Internal bool `json:"internal,omitempty"`
 	// it is Internal, but the nodes that clients use name it as their leader
@@ -36,6 +38,17 @@ type View struct {
 	// in a sharded system, the replica group that the node is compared with
 	Group string `json:"group,omitempty"`
 }
+
+// A ViewField is something that a node may report in its view.
+type ViewField string
+
+// The fields of a view.
+const (
+	LeaderField   ViewField = "leader"
+	TermField     ViewField = "term"
+	RevisionField ViewField = "revision"
+	HashField     ViewField = "hash"
+)
 
 // Unreachable is the [View.State] of a node that did not respond.
 const Unreachable = "unreachable"

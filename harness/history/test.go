@@ -100,6 +100,8 @@ type Test struct {
 	Fatal []string `json:"fatal,omitzero"`
 	// where the run shows its elections; nil if it was stored without the records that they need
 	Invariants *Invariants `json:"invariants,omitempty"`
+	// the fields that the system file says a node's view has
+	ViewFields []ViewField `json:"view_fields,omitempty"`
 	// the system file's own invariants
 	Checks []Check `json:"checks,omitempty"`
 	// the workload's own functions that only read; see IsRead

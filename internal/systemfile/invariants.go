@@ -53,6 +53,15 @@ var invariantFields = []yamlconf.Field[history.Invariants]{
 	yamlconf.NewField("state", withGroups(`(?P<revision>\d+) and (?P<hash>...)`, []string{"revision"}, []string{"hash"}),
 		func(i *history.Invariants, v string) { i.State = v },
 		"the line with which a node logs the hash of its data at a position, such as its applied index"),
+	yamlconf.NewField("trust-views", yamlconf.Bool,
+		func(i *history.Invariants, v bool) {
+			if v {
+				i.Terms = history.ElectionTerms
+			}
+		},
+		"whether the terms in views are those of elections; the same as `invariants: true`"),
+	yamlconf.NewField("trust-logs", yamlconf.Bool, func(i *history.Invariants, v bool) { i.TrustLogs = v },
+		"whether nodes log each line once and in order, and a vote or an election only after its sync, and whether a library's lines come from one group"),
 }
 
 // withGroups returns the type of the regular expressions that have one named group of each list.

@@ -13,6 +13,8 @@ func TestPatternsOfInvariantsNeedTheirGroups(t *testing.T) {
 		`True`:                          "Off:false Terms:election ",
 		`{leader: 'won (?P<term>\d+)'}`: `Leader:won (?P<term>\d+) `,
 		`{vote: '(?P<voter>\w+) in (?P<term>\d+)'}`:                       `Vote:(?P<voter>\w+) in`,
+		`{trust-views: true}`:                                             "Terms:election ",
+		`{trust-logs: true}`:                                              "TrustLogs:true",
 		`{leader: 'won (\d+)'}`:                                           `must be a regular expression with (?P<term>\d+)`,
 		`{vote: 'voted in (?P<term>\d+)'}`:                                "(?P<candidate>...) or (?P<voter>...)",
 		`{state: '(?P<revision>\d+) (?P<hash>[a-f'}`:                      "must be a regular expression with",

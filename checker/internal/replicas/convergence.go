@@ -52,6 +52,9 @@ func (c Convergence) Check(_ context.Context, h history.History) verdict.Result 
 	}
 	behind := c.behind()
 	r.Counts = map[string]int{"views": len(c.Views), "revisions_compared": compared, "lists_compared": lists, "members_compared": members}
+	for rule, n := range map[string]int{diverged: compared + c.indexesCompared(), leftBehind: members, divergedLists: lists} {
+		r.Exercised.Count(verdict.Feature{Kind: verdict.Rule, Name: rule}, verdict.Tries{Tried: n, Worked: n})
+	}
 	switch {
 	case b.Settle(&r):
 	case compared == 0 && lists == 0 && members == 0:

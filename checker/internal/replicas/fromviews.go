@@ -1,11 +1,15 @@
 package replicas
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"rift/checker/internal/words"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 )
 
 // viewSkew is how much older than its time a view may be. A poll waits for its slowest node.
@@ -19,9 +23,51 @@ type reign struct {
 
 func leads(v history.View) bool { return v.State == "leader" }
 
-// fromViews returns the transitions that the sorted views of one group show, if their terms are
+// electionTerms is what the rules assume about views. A system file's term may just as well be that
+// of the last applied entry, or count changes of members, restarts or entries.
+var electionTerms = assumption{
+	"The terms in the nodes' views are those of the elections in one group, and a leader has stored its term.",
+	func(i *history.Invariants) { i.Terms = history.ElectionTerms },
+}
+
+// fromViews returns a source for the views of each role before a time.
+func fromViews(r *history.Run, until time.Duration) (sources []source) {
+	byRole := make(map[string][]history.View)
+	for _, v := range slices.SortedStableFunc(slices.Values(r.Views), func(a, b history.View) int { return cmp.Compare(a.Time, b.Time) }) {
+		if v.Time < until && (!v.Internal || v.Group != "") {
+			byRole[r.Test.Role(v.Node)] = append(byRole[r.Test.Role(v.Node)], v)
+		}
+	}
+	for _, role := range slices.Sorted(maps.Keys(byRole)) {
+		switch views := byRole[role]; r.Test.Invariants.Terms {
+		case history.OtherTerms:
+		case history.ElectionTerms:
+			sources = append(sources, source{group: role, proven: viewedTransitions(views)})
+		default:
+			trace := viewedTransitions(views)
+			sources = append(sources, source{role, provenElections(r, views, trace), trace, electionTerms})
+		}
+	}
+	return sources
+}
+
+// provenElections returns the elections in a trace of views that count although the system file has
+// not declared what its terms are. If some term has two leaders, only proven rivals count.
+func provenElections(r *history.Run, views []history.View, trace []Transition) []Transition {
+	if !hasOneLeader(views, firstFault(r)) {
+		return nil
+	}
+	elections := lists.Filter(trace, Transition.isElection)
+	if replay(elections).broken.Total() == 0 {
+		return elections
+	}
+	rivals := provenRivals(r, views)
+	return lists.Filter(elections, func(t Transition) bool { return slices.Contains(rivals, reign{t.Node, t.Term}) })
+}
+
+// viewedTransitions returns the transitions that the sorted views of one group show, if their terms are
 // those of elections.
-func fromViews(views []history.View) (trace []Transition) {
+func viewedTransitions(views []history.View) (trace []Transition) {
 	// A node may read its leader and its term at different moments, so one view proves nothing.
 	sightings := make(map[reign]int)
 	for _, v := range views {
@@ -75,52 +121,4 @@ func hasOneLeader(views []history.View, before time.Duration) bool {
 		}
 	}
 	return leaders <= 1
-}
-
-// termsAreElections reports whether the terms in some views behave like those of elections. A
-// system file's term may just as well count changes of members, restarts or entries. The test must
-// tolerate the violations that it is meant to let through.
-func termsAreElections(views []history.View) bool {
-	var current reign
-	var changes, rises, reelections, following, agreeing int
-	latest := make(map[string]history.View)
-	settled := make(map[string]uint64) // the last term in which each node has known a leader
-	first := make(map[uint64]string)   // the first leader of each term
-	for _, v := range views {
-		before, leader := latest[v.Node], latest[v.Leader]
-		switch latest[v.Node] = v; {
-		case v.Term == 0:
-			continue
-		case !leads(v):
-			if leads(leader) && v.Leader != v.Node && v.Time-leader.Time < viewSkew {
-				if following++; v.Term == leader.Term {
-					agreeing++
-				}
-			}
-		case leads(before) && v.Term != before.Term:
-			if before.Term > 0 && first[before.Term] != v.Node { // it had taken over with its predecessor's term
-				return false
-			}
-			reelections++ // between two polls
-			current = reignOf(v)
-		case v.Term < current.term && leads(latest[current.leader]): // it has yet to learn of its successor
-		case !leads(before) && reignOf(v) != current:
-			if current.term > 0 {
-				changes++
-			}
-			// Two winners of one election have both raised their own terms.
-			if current.term > 0 && (v.Term > current.term || settled[v.Node] > 0 && v.Term > settled[v.Node]) {
-				rises++
-			}
-			current = reignOf(v)
-		}
-		if reignOf(v).leader != "" {
-			settled[v.Node] = v.Term
-		}
-		if leads(v) && first[v.Term] == "" {
-			first[v.Term] = v.Node
-		}
-	}
-	// Most new leaders have a higher term, and nearly all followers have that of their leader.
-	return rises > 0 && 4*rises >= 3*changes && reelections <= rises && 10*agreeing >= 9*following
 }

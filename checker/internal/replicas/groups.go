@@ -26,6 +26,7 @@ func (c EachGroup) Check(ctx context.Context, _ history.History) verdict.Result 
 		part := c.Of(group).Check(ctx, nil)
 		r.Checker, r.Category, r.Method = part.Checker, part.Category, part.Method+", in each group"
 		r.Anomalies = append(r.Anomalies, part.Anomalies...)
+		r.Exercised.Add(part.Exercised)
 		r.Table.Rows = append(r.Table.Rows, []string{group, part.Verdict.String(), part.Summary})
 		for name, n := range part.Counts {
 			r.Counts[name] += n

@@ -82,6 +82,7 @@ func (i Invariants) Check(_ context.Context, _ history.History) verdict.Result {
 		n := s.checked[p.Kind]
 		r.Counts[CountChecked+p.Kind] = n
 		r.Table.Rows = append(r.Table.Rows, []string{p.Kind, words.Thousands(n), words.Thousands(s.broken.Count[p.Kind])})
+		r.Exercised.Count(verdict.Feature{Kind: verdict.Rule, Name: p.Kind}, verdict.Tries{Tried: n, Worked: n})
 		checked += n
 		if n == 0 {
 			never = append(never, p.Kind)
@@ -131,12 +132,14 @@ type asserter struct {
 	nodes   map[string]*nodeState   // by name
 	latest  map[string]uint64       // the last term in which each node has led
 	newest  Transition              // with the highest index
+	known   map[string]int          // the violations that earlier sources have shown, by name
 }
 
 // nodeState is what is known of one node.
 type nodeState struct {
 	term  Transition            // its last
 	floor Transition            // its last term that it must have stored
+	began Transition            // its floor when it last started
 	votes map[uint64]Transition // by term
 	last  Transition            // the last one since its start that reported a state
 }
@@ -161,7 +164,7 @@ func replay(trace []Transition) *asserter {
 // assert counts a check and, if it fails, records the violation with its proof.
 func (s *asserter) assert(name string, holds bool, before, now Transition, format string, args ...any) {
 	s.checked[name]++
-	if holds {
+	if holds || s.known[name] > 0 {
 		return
 	}
 	s.broken.Merge(name, 1, func() verdict.Anomaly {
@@ -173,6 +176,12 @@ func (s *asserter) assert(name string, holds bool, before, now Transition, forma
 }
 
 func (s *asserter) take(t Transition) {
+	if t.Event == sourceEvent {
+		next := newAsserter()
+		next.checked, next.broken, next.known = s.checked, s.broken, maps.Clone(s.broken.Count)
+		*s = *next
+		return
+	}
 	n := s.nodes[t.Node]
 	if n == nil || t.Event == startEvent && !t.Existing {
 		n = &nodeState{votes: make(map[uint64]Transition)}
@@ -180,7 +189,9 @@ func (s *asserter) take(t Transition) {
 	}
 	switch t.Event {
 	case startEvent:
-		n.last, n.term = Transition{}, n.floor
+		n.last, n.term, n.began = Transition{}, n.floor, n.floor
+		fallthrough
+	case openEvent:
 		maps.DeleteFunc(n.votes, func(_ uint64, vote Transition) bool { return vote.unsynced })
 	case termEvent:
 		s.term(n, t)
@@ -199,7 +210,7 @@ func (s *asserter) take(t Transition) {
 		if t.isElection() {
 			s.leader(t)
 		}
-		if t.seen != "" && n.term.Node != "" { // a leader has stored its term
+		if t.seen != "" && n.term.Node != "" { // an election shows the node's term too
 			s.term(n, t)
 		}
 	case stateEvent:
@@ -215,10 +226,17 @@ func (s *asserter) take(t Transition) {
 }
 
 func (s *asserter) term(n *nodeState, t Transition) {
-	if n.term.Node != "" {
-		s.assert(termForward, t.Term >= n.term.Term, n.term, t, "%s went back from term %d to term %d.", t.Node, n.term.Term, t.Term)
+	before, lowest := n.term, n.floor
+	if t.unordered {
+		before, lowest = n.began, n.began
 	}
-	if n.term = t; !t.unsynced || t.Term < n.floor.Term { // a fall is reported once
+	if before.Node != "" {
+		s.assert(termForward, t.Term >= before.Term, before, t, "%s went back from term %d to term %d.", t.Node, before.Term, t.Term)
+	}
+	switch n.term = t; {
+	case t.Term < lowest.Term: // a fall is reported once
+		n.floor, n.began = t, t
+	case !t.unsynced && t.Term >= n.floor.Term:
 		n.floor = t
 	}
 }

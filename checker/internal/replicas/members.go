@@ -68,6 +68,20 @@ func (c Convergence) members(b *breach.List) (compared int) {
 	return len(nodes)
 }
 
+// indexesCompared counts the nodes whose final revision members can compare with that of another
+// node at the same applied index.
+func (c Convergence) indexesCompared() (compared int) {
+	seen := make(map[uint64]bool)
+	for _, views := range c.settled() {
+		applied := lastOf(views).Applied
+		if applied != 0 && seen[applied] {
+			compared++
+		}
+		seen[applied] = true
+	}
+	return compared
+}
+
 // stalls reports the nodes that were stuck while the clients were quiet, although later requests
 // have made them catch up.
 func (c Convergence) stalls(b *breach.List) {

@@ -2,8 +2,6 @@ package replicas
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -16,28 +14,131 @@ import (
 	"rift/internal/history/injection"
 )
 
-// InvariantsOf returns the checker of a run's invariants, or nil if the run shows nothing that they
-// apply to. It uses the reference node's trace if there is one, and otherwise the nodes' logs and
-// views. The note is not empty if the views would violate a rule that may not apply to them.
-func InvariantsOf(r *history.Run) (c verdict.Checker, note string) {
+// An Observation is what the views and logs of a run show about its nodes.
+type Observation struct {
+	// Invariants checks the transitions that they prove. It is nil if no invariant applies to any.
+	Invariants verdict.Checker
+	Suspicions []verdict.Suspicion
+	Notes      []string // on the logs that were skipped
+	// Exercised counts the patterns and the fields of views. If one of those never worked, Advice
+	// says what to do.
+	Exercised verdict.Exercised
+	Advice    string
+}
+
+// A source is the views of a group, or one kind of its log lines. Two sources cannot be ordered
+// exactly, so each is checked by itself, and none replaces another.
+type source struct {
+	group  string
+	proven []Transition
+	// assumed has the transitions that it shows if its assumption is right. It is nil if the system
+	// file has declared that.
+	assumed []Transition
+	assumption
+}
+
+// An assumption is something that Rift cannot know about a source, but a system file can declare.
+type assumption struct {
+	sentence string
+	declare  func(*history.Invariants)
+}
+
+// Observe reads the reference node's trace if a run has one, and otherwise its logs and views.
+func Observe(r *history.Run) (o Observation) {
+	o.countFields(r)
 	traces := make(map[string][]Transition) // by group
-	trace, _ := ReadTrace(r.Logs)           // the node-logs checker reports an unreadable log
-	for _, t := range trace {
-		traces[r.Test.Group(t.Node)] = append(traces[r.Test.Group(t.Node)], t)
+	for _, path := range r.Logs {
+		trace, _ := ReadTrace([]string{path}) // the node-logs checker reports an unreadable log
+		for _, t := range trace {
+			traces[r.Test.Group(t.Node)] = append(traces[r.Test.Group(t.Node)], t)
+		}
 	}
-	if len(trace) > 0 || r.Test.Invariants == nil || r.Test.Invariants.Off || r.Test.Nodes < 2 {
-		return eachOf(traces, r.Phases), ""
+	if i := r.Test.Invariants; len(traces) == 0 && i != nil && !i.Off && r.Test.Nodes > 1 {
+		until := rulesEnd(r)
+		sources := append(fromViews(r, until), o.fromLogs(r, until)...)
+		traces = provenTraces(sources)
+		o.suspect(r.Test, sources, traces)
+		o.requireLeader(r, traces)
 	}
-	until := rulesEnd(r)
-	traces, unmatched := fromLogs(r, until)
-	if r.Test.Invariants.Terms != history.OtherTerms {
-		note = addViews(traces, r, until)
+	o.Invariants = eachOf(traces, r.Phases)
+	return o
+}
+
+// miss records a try of a feature that has not worked, with advice.
+func (o *Observation) miss(f verdict.Feature, tries int, advice string) {
+	o.Exercised.Count(f, verdict.Tries{Tried: tries})
+	o.Advice = cmp.Or(o.Advice, advice)
+}
+
+// provenTraces returns the proven transitions that some invariant applies to, by group.
+func provenTraces(sources []source) map[string][]Transition {
+	traces := make(map[string][]Transition)
+	for _, s := range sources {
+		if len(replay(s.proven).checked) == 0 {
+			continue
+		}
+		if len(traces[s.group]) > 0 {
+			traces[s.group] = append(traces[s.group], Transition{Event: sourceEvent})
+		}
+		traces[s.group] = append(traces[s.group], s.proven...)
 	}
-	maps.DeleteFunc(traces, func(_ string, trace []Transition) bool { return len(replay(trace).checked) == 0 })
-	if len(unmatched) > 0 {
-		return unmatchedPatterns{eachOf(traces, r.Phases), unmatched}, note
+	return traces
+}
+
+// suspect adds a suspicion for each invariant that a source violates under its assumption, unless
+// the violation is proven.
+func (o *Observation) suspect(test history.Test, sources []source, proven map[string][]Transition) {
+	for _, s := range sources {
+		var r verdict.Result
+		if !replay(s.assumed).broken.Settle(&r) {
+			continue
+		}
+		violated := replay(proven[s.group]).broken.Count
+		for _, a := range r.Anomalies {
+			known := func(other verdict.Suspicion) bool { return other.Kind == a.Kind && other.Assumes == s.sentence }
+			if violated[a.Kind] > 0 || slices.ContainsFunc(o.Suspicions, known) {
+				continue
+			}
+			suspicion := verdict.Suspicion{Anomaly: a, Assumes: s.sentence}
+			if declared := *test.Invariants; test.SystemFile != "" {
+				s.declare(&declared)
+				suspicion.Declare = declaration(declared)
+			}
+			o.Suspicions = append(o.Suspicions, suspicion)
+		}
 	}
-	return eachOf(traces, r.Phases), note
+}
+
+// declaration returns the line of a system file that declares some invariants.
+func declaration(i history.Invariants) string {
+	if i == (history.Invariants{Terms: history.ElectionTerms}) {
+		return "invariants: true"
+	}
+	fields := lists.Map(declaredLines(i), func(l declaredLine) string {
+		return l.field + ": '" + strings.ReplaceAll(l.expression, "'", "''") + "'"
+	})
+	if i.Terms == history.ElectionTerms {
+		fields = append(fields, "trust-views: true")
+	}
+	if i.TrustLogs {
+		fields = append(fields, "trust-logs: true")
+	}
+	return "invariants: {" + strings.Join(fields, ", ") + "}"
+}
+
+// requireLeader records a miss if the system has declared that its terms are those of elections,
+// but no node has ever claimed to lead a term.
+func (o *Observation) requireLeader(r *history.Run, traces map[string][]Transition) {
+	claims := func(v history.View) bool { return leads(v) && has(v, history.TermField) }
+	if r.Test.Invariants.Terms != history.ElectionTerms || r.Test.SystemFile == "" || slices.ContainsFunc(r.Views, claims) {
+		return
+	}
+	for _, trace := range traces {
+		if slices.ContainsFunc(trace, Transition.isElection) {
+			return
+		}
+	}
+	o.miss(verdict.Feature{Kind: verdict.Rule, Name: oneLeader}, 1, "With `invariants: true`, the leader's view must name itself and have a term.")
 }
 
 // eachOf returns the checker for the transitions of some groups, or nil if there are none.
@@ -51,57 +152,6 @@ func eachOf(traces map[string][]Transition, phases []history.Phase) verdict.Chec
 	default:
 		return EachGroup{Groups: groups, Of: of}
 	}
-}
-
-// unmatchedPatterns is the checker of a run in whose logs some of the system file's patterns match
-// no line. The rules that they were meant for may have gone unchecked.
-type unmatchedPatterns struct {
-	others verdict.Checker // may be nil
-	fields []string
-}
-
-// Check implements Checker. The result is never valid.
-func (c unmatchedPatterns) Check(ctx context.Context, h history.History) verdict.Result {
-	r := verdict.Result{Checker: "invariants", Category: verdict.Replicas}
-	if c.others != nil {
-		if r = c.others.Check(ctx, h); r.Verdict == verdict.Invalid {
-			return r
-		}
-	}
-	r.Verdict, r.Summary = verdict.Unknown, fmt.Sprintf("No line in the nodes' logs matches invariants.%s.", strings.Join(c.fields, " or invariants."))
-	r.Advice = "Compare the pattern in the system file with the logs in the run's directory. Its term or revision must be a number."
-	return r
-}
-
-// addViews adds what a run's views show before a time to the transitions in its logs, by role. It
-// returns the note of [InvariantsOf].
-func addViews(traces map[string][]Transition, r *history.Run, until time.Duration) (note string) {
-	byRole := make(map[string][]history.View)
-	for _, v := range slices.SortedStableFunc(slices.Values(r.Views), func(a, b history.View) int { return cmp.Compare(a.Time, b.Time) }) {
-		if v.Time < until && (!v.Internal || v.Group != "") {
-			byRole[r.Test.Role(v.Node)] = append(byRole[r.Test.Role(v.Node)], v)
-		}
-	}
-	for _, role := range slices.Sorted(maps.Keys(byRole)) {
-		// A log misses no election, and two sources cannot be ordered exactly. So each rule has
-		// only one, and views are the last choice.
-		views, logged := byRole[role], traces[role]
-		if slices.ContainsFunc(logged, func(t Transition) bool { return t.Event == termEvent }) {
-			continue
-		}
-		viewed := fromViews(views)
-		if slices.ContainsFunc(logged, Transition.isElection) {
-			viewed = slices.DeleteFunc(viewed, Transition.isElection)
-		}
-		var doubtful verdict.Result
-		if r.Test.Invariants.Terms == history.ElectionTerms || hasOneLeader(views, firstFault(r)) && termsAreElections(views) {
-			traces[role] = append(logged, viewed...)
-		} else if replay(viewed).broken.Settle(&doubtful) {
-			note = fmt.Sprintf("Not checked: the terms in the nodes' views, which do not behave like those of elections. If they were: %s "+
-				"Set `invariants: true` in the system file if each term has one leader, or `invariants: false` if not.", doubtful.Anomalies[0].Summary)
-		}
-	}
-	return note
 }
 
 // rulesEnd returns the time from which the rules need not hold. A node that has lost what it had

@@ -1,7 +1,6 @@
 package replicas
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -23,7 +22,7 @@ type script struct {
 }
 
 func newScript(i history.Invariants) *script {
-	test := history.Test{Nodes: 3, Invariants: &i, Restarts: []string{"kill", "power"}}
+	test := history.Test{Nodes: 3, SystemFile: "kv.yaml", Invariants: &i, Restarts: []string{"kill", "power"}}
 	return &script{run: history.Run{Test: test}, logs: make(map[string]string)}
 }
 
@@ -54,6 +53,35 @@ func (s *script) fault(kind string) {
 	s.run.Evidence = append(s.run.Evidence, history.Evidence{Kind: kind, Step: history.StepInject, Time: s.now, Proven: true})
 }
 
+// isolate cuts a node off from all others, and returns a function that heals the partition.
+func (s *script) isolate(node string) (heal func()) {
+	s.fault("partition")
+	e := &s.run.Evidence[len(s.run.Evidence)-1]
+	e.Fault, e.Effects = len(s.run.Evidence), []history.Effect{history.EffectCut}
+	for _, other := range []string{"n1", "n2", "n3"} {
+		if other != node {
+			e.Links = append(e.Links, [2]string{node, other}, [2]string{other, node})
+		}
+	}
+	healed := *e
+	return func() {
+		s.now += time.Millisecond
+		healed.Step, healed.Time = history.StepHeal, s.now
+		s.run.Evidence = append(s.run.Evidence, healed)
+	}
+}
+
+// split records that n1 and n2 agree on a leader and a term, and what n3 reports.
+func (s *script) split(leader string, term uint64, other string, otherTerm uint64) {
+	s.now += time.Second
+	s.view("n1", leader, term)
+	s.view("n2", leader, term)
+	s.view("n3", other, otherTerm)
+}
+
+// outlive lets the nodes respond for long enough to store what they have logged.
+func (s *script) outlive() { s.poll("", 0); s.poll("", 0) }
+
 func (s *script) restart(node string, wiped bool) {
 	s.now += time.Second
 	s.run.Views = append(s.run.Views, history.View{
@@ -70,8 +98,8 @@ func (s *script) reigns() {
 	s.poll("n1", 5)
 }
 
-// check returns the result of the run's invariants, whose checker is empty if none applies.
-func (s *script) check(t *testing.T) verdict.Result {
+// observe returns what the run shows, and the result of its invariants if any apply.
+func (s *script) observe(t *testing.T) (o Observation, r verdict.Result) {
 	t.Helper()
 	dir := t.TempDir()
 	for _, node := range []string{"n1", "n2", "n3"} {
@@ -81,26 +109,30 @@ func (s *script) check(t *testing.T) verdict.Result {
 		}
 		s.run.Logs = append(s.run.Logs, path)
 	}
-	c, note := InvariantsOf(&s.run)
-	if c == nil {
-		return verdict.Result{Summary: note}
+	if o = Observe(&s.run); o.Invariants != nil {
+		r = o.Invariants.Check(t.Context(), nil)
 	}
-	return c.Check(context.Background(), nil)
+	return o, r
 }
 
-// The outcomes of a script, besides the kind of its first anomaly.
-const holds, unchecked, doubted = "holds", "unchecked", "unchecked, with a note"
+// The outcomes of a script, besides the kind of its first anomaly. The kind of a suspicion follows
+// suspected.
+const holds, unchecked, skipped, suspected = "holds", "unchecked", "skipped, with a note", "suspected: "
 
-func outcomeOf(r verdict.Result) string {
+func outcomeOf(o Observation, r verdict.Result) string {
 	switch {
-	case r.Checker == "" && r.Summary != "":
-		return doubted
+	case r.Verdict == verdict.Invalid:
+		return r.Anomalies[0].Kind
+	case len(o.Suspicions) > 0:
+		return suspected + o.Suspicions[0].Kind
+	case len(o.Exercised.NeverWorked()) > 0:
+		return fmt.Sprint(o.Exercised.NeverWorked())
+	case len(o.Notes) > 0:
+		return skipped
 	case r.Checker == "":
 		return unchecked
 	case r.Verdict == verdict.Valid:
 		return holds
-	case r.Verdict == verdict.Invalid:
-		return r.Anomalies[0].Kind
 	}
 	return r.Summary
 }
@@ -115,22 +147,36 @@ func testScripts(t *testing.T, i history.Invariants, all []scripted) {
 		t.Run(c.name, func(t *testing.T) {
 			s := newScript(i)
 			c.play(s)
-			r := s.check(t)
-			if got := outcomeOf(r); got != c.want {
-				t.Fatalf("got %s, want %s: %s", got, c.want, r.Summary)
+			o, r := s.observe(t)
+			if got := outcomeOf(o, r); got != c.want {
+				t.Fatalf("got %s, want %s: %s %+v", got, c.want, r.Summary, o)
+			}
+			for _, suspicion := range o.Suspicions {
+				r.Anomalies = append(r.Anomalies, suspicion.Anomaly)
 			}
 			for _, a := range r.Anomalies {
 				if a.Rule == "" || len(a.Steps) != 2 || a.Steps[0] == a.Steps[1] {
 					t.Errorf("the anomaly lacks its rule or an observation: %+v", a)
 				}
 			}
+			if len(o.Suspicions) > 0 { // the line that it names makes it a violation
+				i := s.run.Test.Invariants
+				if i.TrustLogs = strings.Contains(o.Suspicions[0].Declare, "trust-logs: true"); !i.TrustLogs {
+					i.Terms = history.ElectionTerms
+				}
+				s.run.Logs = nil
+				if _, r := s.observe(t); r.Counts[o.Suspicions[0].Kind] == 0 {
+					t.Errorf("with %s: %s", o.Suspicions[0].Declare, r.Summary)
+				}
+			}
 		})
 	}
 }
 
-func TestRulesOnViews(t *testing.T) {
-	twoLeaders := func(s *script) { s.reigns(); s.poll("n2", 5) }
-	testScripts(t, history.Invariants{}, []scripted{
+func twoLeaders(s *script) { s.reigns(); s.poll("n2", 5) }
+
+func TestRulesOnDeclaredViews(t *testing.T) {
+	testScripts(t, history.Invariants{Terms: history.ElectionTerms}, []scripted{
 		{"proper elections", holds, (*script).reigns},
 		{"two leaders of a term", oneLeader, twoLeaders},
 		{"most terms have two leaders", oneLeader, func(s *script) {
@@ -144,13 +190,6 @@ func TestRulesOnViews(t *testing.T) {
 			}
 		}},
 		{"a leader is elected again between two polls", oneLeader, func(s *script) { s.reigns(); s.poll("n1", 9); s.poll("n2", 9) }},
-		{"the term counts entries", doubted, func(s *script) {
-			s.reigns()
-			for term := uint64(6); term < 12; term++ {
-				s.poll("n1", term)
-			}
-			s.poll("n2", 11)
-		}},
 		{"one view with a newer term than its role", holds, func(s *script) {
 			s.reigns()
 			s.poll("", 5)
@@ -171,13 +210,16 @@ func TestRulesOnViews(t *testing.T) {
 			s.run.Phases = []history.Phase{{Name: history.OperatorPhase, Start: s.now + 1}}
 			s.poll("n2", 2)
 		}},
-		{"the term never changes", doubted, func(s *script) { s.poll("n1", 1); s.poll("n2", 1); s.poll("n3", 1) }},
-		{"the term is that of the last applied entry", doubted, func(s *script) { twoLeaders(s); s.poll("n2", 6) }},
-		{"the nodes form two groups", doubted, func(s *script) { s.view("n3", "n3", 3); s.view("n1", "n1", 2); s.fault("kill"); twoLeaders(s) }},
-		{"the system file vouches for them", oneLeader, func(s *script) {
-			s.poll("n1", 1)
-			s.poll("n2", 1)
-			s.run.Test.Invariants.Terms = history.ElectionTerms
+		{"no view names a leader", "[rule one-leader-a-term]", func(s *script) { s.poll("", 1); s.poll("", 2) }},
+		{"no view has a term", "[rule one-leader-a-term]", func(s *script) { s.poll("n1", 0) }},
+		{"the first term is 0", unchecked, func(s *script) {
+			s.poll("n1", 0)
+			s.run.Views[0].Blank = []history.ViewField{history.TermField}
+		}},
+		{"the log has a pattern for terms", oneLeader, func(s *script) {
+			twoLeaders(s)
+			s.log("n1", "in 1\nin 2")
+			s.run.Test.Invariants.Term = `in (?P<term>\d+)`
 		}},
 		{"the system file rules them out", unchecked, func(s *script) { twoLeaders(s); s.run.Test.Invariants.Off = true }},
 		{"the client reports other terms", unchecked, func(s *script) { twoLeaders(s); s.run.Test.Invariants.Terms = history.OtherTerms }},
@@ -185,11 +227,60 @@ func TestRulesOnViews(t *testing.T) {
 	})
 }
 
+func TestRulesOnUndeclaredViews(t *testing.T) {
+	rivals := func(s *script) { s.split("n2", 2, "n3", 2); s.split("n2", 2, "n3", 2) }
+	usurps := func(s *script) { s.poll("n1", 1); s.isolate("n3"); s.poll("n1", 1); rivals(s) }
+	testScripts(t, history.Invariants{}, []scripted{
+		{"proper elections", holds, (*script).reigns},
+		{"an isolated node takes over in another's term", oneLeader, usurps},
+		{"it takes over second", oneLeader, func(s *script) { s.poll("n1", 1); s.isolate("n3"); s.split("n2", 2, "", 2); rivals(s) }},
+		{"the log has a pattern for terms", oneLeader, func(s *script) {
+			usurps(s)
+			s.log("n1", "in 1\nin 2")
+			s.run.Test.Invariants.Term = `in (?P<term>\d+)`
+		}},
+		{"the rivals may lead two groups", suspected + oneLeader, func(s *script) { s.poll("n1", 1); s.fault("kill"); rivals(s) }},
+		{"it may have won before the partition", suspected + oneLeader, func(s *script) { s.poll("n1", 1); s.isolate("n3"); rivals(s) }},
+		{"it may have won after the partition", suspected + oneLeader, func(s *script) {
+			s.poll("n1", 1)
+			heal := s.isolate("n3")
+			s.poll("n1", 1)
+			heal()
+			rivals(s)
+		}},
+		{"a rival's term rises while it leads", suspected + oneLeader, func(s *script) { usurps(s); s.split("n2", 3, "n3", 2) }},
+		{"two leaders of a term, one after the other", suspected + oneLeader, twoLeaders},
+		{"the term never changes", suspected + oneLeader, func(s *script) { s.poll("n1", 1); s.poll("n2", 1); s.poll("n3", 1) }},
+		{"the term is low while a node replays its log", suspected + termForward, func(s *script) { s.reigns(); s.restart("n1", false); s.view("n1", "", 4) }},
+	})
+}
+
+func TestFieldsOfViewsAreCounted(t *testing.T) {
+	full := history.View{Node: "n1", State: "leader", Term: 1, Revision: 1, StateHash: "a"}
+	for _, c := range []struct {
+		name         string
+		declared     []history.ViewField
+		view         history.View
+		never, works string
+	}{
+		{"all", viewFields, full, "[]", "[field hash field leader field revision field term]"},
+		{"renamed", viewFields, history.View{State: "follower", Revision: 3}, "[field hash field leader field term]", "[field revision]"},
+		{"empty", viewFields[:2], history.View{State: "follower", Blank: viewFields[:2]}, "[]", "[field leader field term]"},
+		{"unparsable", viewFields[1:2], history.View{State: history.Unreachable}, "[field term]", "[]"},
+		{"undeclared", nil, history.View{State: "follower", Term: 2}, "[]", "[field term]"},
+	} {
+		o := Observe(&history.Run{Test: history.Test{Nodes: 1, ViewFields: c.declared}, Views: []history.View{c.view}})
+		if never := fmt.Sprint(o.Exercised.NeverWorked()); never != c.never || fmt.Sprint(o.Exercised.Working()) != c.works || (o.Advice == "") != (never == "[]") {
+			t.Errorf("%s: got %v, with the advice %q", c.name, o.Exercised, o.Advice)
+		}
+	}
+}
+
 // etcdOpens logs the start of a node of etcd-io/raft. Its ID is the node's number.
 func (s *script) etcdOpens(id, term int) {
 	node := fmt.Sprint("n", id)
 	s.log(node, "raft INFO: %d became follower at term %d", id, term)
-	s.log(node, "raft INFO: newRaft %d [peers: [1,2,3], term: %d, commit: 0, applied: 0, lastindex: 0, lastterm: 0]", id, term)
+	s.log(node, "raft INFO: newRaft %d [peers: [1,2,3], term: %d, commit: %d, applied: 0, lastindex: 0, lastterm: 0]", id, term, len(s.logs[node]))
 }
 
 func (s *script) etcdVotes(voter, candidate, term int) {
@@ -201,6 +292,7 @@ func (s *script) etcdVotes(voter, candidate, term int) {
 func (s *script) etcdWins(id, voter, term int) {
 	node := fmt.Sprint("n", id)
 	s.log(node, "raft INFO: %d became candidate at term %d", id, term)
+	s.log(node, "raft INFO: %d received MsgVoteResp from %d at term %d", id, id, term)
 	s.etcdVotes(voter, id, term)
 	s.log(node, "raft INFO: %d received MsgVoteResp from %d at term %d", id, voter, term)
 	s.log(node, "raft INFO: %d became leader at term %d", id, term)
@@ -216,6 +308,13 @@ func TestRulesOnTheLogsOfEtcdRaft(t *testing.T) {
 		s.fault("power")
 	}
 	restart := func(s *script, id, term int) { s.restart(fmt.Sprint("n", id), false); s.etcdOpens(id, term) }
+	wins := func(s *script, voters ...int) {
+		s.log("n3", "3 became candidate at term 3")
+		for _, voter := range voters {
+			s.log("n3", "3 received MsgVoteResp from %d at term 3", voter)
+		}
+		s.log("n3", "3 became leader at term 3")
+	}
 	testScripts(t, history.Invariants{}, []scripted{
 		{"proper elections", holds, func(s *script) { begin(s); restart(s, 2, 2); s.etcdWins(3, 2, 3) }},
 		{"two leaders of a term", oneLeader, func(s *script) { begin(s); restart(s, 2, 2); s.etcdWins(3, 2, 2) }},
@@ -224,10 +323,17 @@ func TestRulesOnTheLogsOfEtcdRaft(t *testing.T) {
 		{"a vote is lost before it is sent", holds, func(s *script) { begin(s); s.etcdVotes(2, 1, 3); restart(s, 2, 2); s.etcdWins(3, 2, 3) }},
 		{"a running node votes twice", oneVote, func(s *script) { begin(s); s.etcdVotes(2, 1, 3); s.etcdVotes(2, 3, 3) }},
 		{"a leader forgets its term", termForward, func(s *script) { begin(s); restart(s, 1, 1) }},
-		{"views lag behind the log", holds, func(s *script) { begin(s); s.etcdWins(3, 2, 3); s.poll("n3", 2); s.poll("n3", 2) }},
+		{"a sole voter wins before it writes", holds, func(s *script) { begin(s); wins(s, 3); restart(s, 3, 1) }},
+		{"a candidate wins before its own write", holds, func(s *script) { begin(s); wins(s, 1, 2); restart(s, 3, 1) }},
+		{"a candidate wins after its own write", termForward, func(s *script) { begin(s); wins(s, 3, 2); restart(s, 3, 1) }},
+		{"a running node's term falls", suspected + termForward, func(s *script) { begin(s); s.log("n2", "2 became follower at term 1") }},
+		{"views lag behind the log", suspected + oneLeader, func(s *script) { begin(s); s.etcdWins(3, 2, 3); s.poll("n3", 2); s.poll("n3", 2) }},
 		{"a member is replaced", holds, func(s *script) { begin(s); s.restart("n1", true); s.etcdOpens(1, 0) }},
-		{"a node has two groups", unchecked, func(s *script) { begin(s); s.etcdOpens(3, 1); s.etcdWins(3, 2, 2) }},
-		{"each group has its own nodes", unchecked, func(s *script) {
+		{"a node has two groups", skipped, func(s *script) { begin(s); s.etcdOpens(3, 1); s.etcdWins(3, 2, 2) }},
+		{"each group has its own nodes", suspected + oneLeader, func(s *script) {
+			for id := 1; id <= 3; id++ {
+				s.etcdOpens(id, 1)
+			}
 			s.etcdWins(3, 2, 2)
 			s.etcdWins(1, 2, 2)
 			s.poll("n1", 2)
@@ -238,6 +344,7 @@ func TestRulesOnTheLogsOfEtcdRaft(t *testing.T) {
 func TestRulesOnTheLogsOfHashicorpRaft(t *testing.T) {
 	begin := func(s *script) {
 		s.log("n1", "[INFO]  raft: initial configuration: index=0 servers=[]")
+		s.log("n3", "[INFO]  raft: initial configuration: index=0 servers=[]")
 		s.log("n1", "[DEBUG] raft: vote granted: from=b term=2 tally=2")
 		s.log("n1", "[INFO]  raft: election won: term=2 tally=2")
 		s.poll("n1", 2)
@@ -251,8 +358,16 @@ func TestRulesOnTheLogsOfHashicorpRaft(t *testing.T) {
 		}},
 		{"two leaders of a term", oneLeader, func(s *script) { begin(s); s.log("n3", `{"@message":"election won","tally":2,"term":2}`) }},
 		{"two votes in a term", oneVote, func(s *script) { begin(s); s.log("n3", `{"@message":"vote granted","from":"b","tally":1,"term":2}`) }},
-		{"views show the terms", termForward, func(s *script) { begin(s); s.reigns(); s.restart("n1", false); s.view("n1", "", 4) }},
-		{"a node has two groups", unchecked, func(s *script) { begin(s); begin(s); s.log("n3", "raft: election won: term=2 tally=2") }},
+		{"a process has not opened its group", suspected + oneLeader, func(s *script) { begin(s); s.log("n2", "raft: election won: term=2 tally=2") }},
+		{"that alone is worth a note", skipped, func(s *script) { begin(s); s.log("n2", "raft: election won: term=3 tally=2") }},
+		{"a node founds a group of its own", suspected + oneLeader, func(s *script) { begin(s); s.log("n3", "raft: election won: term=2 tally=1") }},
+		{"an old release logs no term", skipped, func(s *script) { s.log("n1", "raft: initial configuration: index=0\nraft: election won: tally=2") }},
+		{"the program adds a term of its own", skipped, func(s *script) { begin(s); s.log("n3", `msg="election won" term=2 tally=2 term=3`) }},
+		{"the level is WARN", skipped, func(s *script) {
+			s.log("n1", "[WARN]  raft: heartbeat timeout reached, starting election: last-leader-id=")
+		}},
+		{"another message has the same words", holds, func(s *script) { begin(s); s.log("n3", `msg="mock election won" term=2 tally=2`) }},
+		{"a node has two groups", skipped, func(s *script) { begin(s); begin(s); s.log("n3", "raft: election won: term=2 tally=2") }},
 	})
 }
 
@@ -271,13 +386,51 @@ func TestRulesOnPatterns(t *testing.T) {
 		{"two groups on each node", holds, begin},
 		{"two leaders of a term", oneLeader, func(s *script) { begin(s); s.log("n3", "b: won 2") }},
 		{"leaders of other groups", holds, func(s *script) { begin(s); s.log("n3", "c: won 2") }},
-		{"two votes in a term", oneVote, func(s *script) { begin(s); s.restart("n2", false); s.log("n2", "a: chose n3 in 2") }},
-		{"a leader forgets its term", termForward, func(s *script) { begin(s); s.restart("n1", false); s.log("n1", "a: in 1") }},
-		{"a voter forgets its term", termForward, func(s *script) { begin(s); s.restart("n2", false); s.log("n2", "a: in 1") }},
+		{"two leaders after a long line", oneLeader, func(s *script) { begin(s); s.log("n3", "%s\nb: won 2", strings.Repeat("x", 2<<20)) }},
+		{"two votes in a term", oneVote, func(s *script) { begin(s); s.outlive(); s.restart("n2", false); s.log("n2", "a: chose n3 in 2") }},
+		{"a leader forgets its term", termForward, func(s *script) { begin(s); s.outlive(); s.restart("n1", false); s.log("n1", "a: in 1") }},
+		{"a voter forgets its term", termForward, func(s *script) { begin(s); s.outlive(); s.restart("n2", false); s.log("n2", "a: in 1") }},
+		{"a vote may be logged early", suspected + oneVote, func(s *script) { begin(s); s.restart("n2", false); s.log("n2", "a: chose n3 in 2") }},
+		{"an election may be logged early", suspected + termForward, func(s *script) { begin(s); s.restart("n1", false); s.log("n1", "a: in 1") }},
+		{"the disk may have stalled", suspected + termForward, func(s *script) {
+			begin(s)
+			s.fault("disk-slow")
+			s.outlive()
+			s.restart("n2", false)
+			s.log("n2", "a: in 1")
+		}},
+		{"a sole voter need store nothing", suspected + termForward, func(s *script) {
+			begin(s)
+			s.log("n3", "c: in 2\nc: won 2")
+			s.outlive()
+			s.restart("n3", false)
+			s.log("n3", "c: in 1")
+		}},
+		{"lines may be out of order", suspected + termForward, func(s *script) { begin(s); s.log("n1", "a: in 1") }},
+		{"a script prints the old log again", holds, func(s *script) {
+			s.log("n1", "a: in 1")
+			begin(s)
+			s.outlive()
+			s.restart("n1", false)
+			s.logs["n1"] += s.logs["n1"]
+		}},
+		{"the next process continues a line", holds, func(s *script) {
+			begin(s)
+			s.logs["n3"] = "a: at 7 f0"
+			s.restart("n3", false)
+			s.log("n3", "starting")
+		}},
+		{"the next process begins in a line", oneLeader, func(s *script) {
+			begin(s)
+			s.logs["n3"] = "a: at 7 f0"
+			s.restart("n3", false)
+			s.log("n3", "b: won 2")
+		}},
+		{"the last line is cut", holds, func(s *script) { begin(s); s.logs["n3"] = "a: at 7 f0" }},
 		{"a vote is logged late", holds, func(s *script) { begin(s); s.log("n2", "a: in 4\na: chose n1 in 3") }},
 		{"a term was never synced", holds, func(s *script) { begin(s); s.log("n1", "a: in 3"); s.restart("n1", false); s.log("n1", "a: in 2") }},
 		{"two states at a revision", statesSame, func(s *script) { begin(s); s.log("n3", "a: at 7 bad") }},
-		{"a pattern matches nothing", "No line in the nodes' logs matches invariants.vote or invariants.state.", func(s *script) {
+		{"a pattern matches nothing", "[pattern invariants.state pattern invariants.vote]", func(s *script) {
 			s.log("n1", "a: in 2\na: won 2")
 		}},
 	})
@@ -286,8 +439,28 @@ func TestRulesOnPatterns(t *testing.T) {
 func TestAPatternMustCaptureANumber(t *testing.T) {
 	s := newScript(history.Invariants{Leader: `won the (?P<term>\w+)`})
 	s.log("n1", "won the election of term 2")
-	if r := s.check(t); r.Verdict != verdict.Unknown || !strings.Contains(r.Advice, "must be a number") {
-		t.Errorf("got %+v", r)
+	if o, _ := s.observe(t); len(o.Exercised.NeverWorked()) != 1 || !strings.Contains(o.Advice, "must be a number") {
+		t.Errorf("got %+v", o)
+	}
+}
+
+func TestADeclarationKeepsThePatterns(t *testing.T) {
+	const want = `invariants: {leader: 'it''s (?P<term>\d+)', trust-views: true}`
+	s := newScript(history.Invariants{Leader: `it's (?P<term>\d+)`})
+	twoLeaders(s)
+	if o, _ := s.observe(t); o.Suspicions[0].Declare != want {
+		t.Errorf("got %s, want %s", o.Suspicions[0].Declare, want)
+	}
+}
+
+func TestOnlyAClaimOfLeadershipChecksTheLeaderRule(t *testing.T) {
+	for leader, want := range map[string]string{"n1": "[rule one-leader-a-term rule term-never-back]", "": "[rule term-never-back]"} {
+		s := newScript(history.Invariants{Terms: history.ElectionTerms})
+		s.poll(leader, 1)
+		s.poll(leader, 2)
+		if _, r := s.observe(t); fmt.Sprint(r.Exercised.Working()) != want {
+			t.Errorf("with the leader %q: got %v, want %s", leader, r.Exercised, want)
+		}
 	}
 }
 
@@ -326,34 +499,11 @@ func TestGeneratedElections(t *testing.T) {
 		if lost {
 			want, blamed = termForward, blamed+1
 		}
-		if result := s.check(t); outcomeOf(result) != want {
+		if o, result := s.observe(t); outcomeOf(o, result) != want {
 			t.Fatalf("seed %d: got %s, want %s:\n%s", seed, result.Summary, want, strings.Join([]string{s.logs["n1"], s.logs["n2"], s.logs["n3"]}, "\n"))
 		}
 	}
 	if blamed < 100 {
 		t.Errorf("only %d runs lost a vote", blamed)
-	}
-}
-
-// TestTermsOfOtherKinds reports numbers that are no election terms, in runs with many failovers.
-func TestTermsOfOtherKinds(t *testing.T) {
-	for seed := range uint64(200) {
-		r, s := rand.New(rand.NewPCG(seed, 2)), newScript(history.Invariants{})
-		s.poll("n1", 1)
-		s.fault("kill")
-		restarts, epoch := map[string]uint64{"n1": 1, "n2": 1, "n3": 1}, uint64(1)
-		for range 12 {
-			leader, crashed := fmt.Sprint("n", 1+r.IntN(3)), fmt.Sprint("n", 1+r.IntN(3))
-			s.restart(crashed, false)
-			if restarts[crashed]++; r.IntN(4) == 0 {
-				epoch++
-			}
-			for _, node := range []string{"n1", "n2", "n3", "n1", "n2", "n3"} {
-				s.view(node, leader, []uint64{restarts[node], epoch}[seed%2])
-			}
-		}
-		if result := s.check(t); result.Verdict == verdict.Invalid {
-			t.Errorf("seed %d: %s", seed, result.Summary)
-		}
 	}
 }

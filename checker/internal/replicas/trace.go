@@ -1,15 +1,14 @@
 package replicas
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"rift/internal/history/logline"
 )
 
 // Transition is a state transition that a node logged: a line with msg=trace in slog's text format
@@ -33,7 +32,9 @@ type Transition struct {
 	// These are set only if the transition comes from a view, or from another kind of line.
 	seen     string        // describes that source in a sentence
 	time     time.Duration // since the start of the run; 0 if it is unknown
-	unsynced bool          // term, vote: a crash may undo it, since no other node need know of it
+	unsynced bool          // term, vote, role: a crash may undo it
+	// term, role: it may have been logged out of order, so only earlier processes certainly precede it
+	unordered bool
 }
 
 // The events that views and other logs show too. The trace has no stateEvent, which has the Hash at
@@ -44,6 +45,12 @@ const (
 	voteEvent  = "vote"
 	roleEvent  = "role"
 	stateEvent = "state"
+)
+
+// The events that only Rift adds to a trace.
+const (
+	openEvent   = "open"   // a library has read the node's stored vote
+	sourceEvent = "source" // the next transitions come from another source, and are checked apart
 )
 
 const leaderRole = "Leader"
@@ -66,34 +73,20 @@ type Entry struct {
 // that a crash cut off.
 func ReadTrace(files []string) (trace []Transition, err error) {
 	for _, file := range files {
-		if trace, err = appendTrace(trace, file); err != nil {
-			return nil, err
+		err := logline.Each(file, func(line logline.Line) error {
+			if line.Unfinished || !strings.Contains(line.Text, " msg=trace ") {
+				return nil
+			}
+			if t, err := ParseTransition(line.Text); err == nil {
+				trace = append(trace, t)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, fmt.Errorf("read a log: %w", err)
 		}
 	}
 	return trace, nil
-}
-
-func appendTrace(trace []Transition, file string) ([]Transition, error) {
-	f, err := os.Open(file)
-	if err != nil {
-		return nil, fmt.Errorf("read a log: %w", err)
-	}
-	defer f.Close()
-	for in := bufio.NewReaderSize(f, 64<<10); ; {
-		line, err := in.ReadString('\n')
-		if err != nil { // a line without a newline is incomplete
-			if errors.Is(err, io.EOF) {
-				return trace, nil
-			}
-			return nil, fmt.Errorf("read a log: %w", err)
-		}
-		if !strings.Contains(line, " msg=trace ") {
-			continue
-		}
-		if t, err := ParseTransition(line); err == nil {
-			trace = append(trace, t)
-		}
-	}
 }
 
 // ParseTransition parses one log line.

@@ -1,15 +1,13 @@
 package runs
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"strings"
+
+	"rift/internal/history/logline"
 )
 
 // The kinds of assertion.
@@ -65,38 +63,18 @@ func (l assertionLine) place() string {
 // without cgo. It is not about the program.
 const aboutCgo = "Go application under test compiled with CGO enabled"
 
-// maxAssertionLine is the maximum line length. Longer lines are skipped.
-const maxAssertionLine = 1 << 20
-
-// readAssertions calls use for each assertion in a file, holding one line in memory at a time. It
-// returns the number of unreadable lines, and how many of those are too long.
-func readAssertions(ctx context.Context, path string, use func(assertionLine)) (unread, long int, err error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return 0, 0, err
-	}
-	defer f.Close()
-	in := bufio.NewReader(f)
-	for ctx.Err() == nil {
-		text, cut, err := readLogLine(in, maxAssertionLine)
-		if errors.Is(err, io.EOF) {
-			return unread, long, nil
-		}
-		if err != nil {
-			return unread, long, fmt.Errorf("%s: %w", filepath.Base(path), err)
-		}
-		if strings.TrimSpace(text) == "" {
-			continue
-		}
+// readAssertions calls use for each assertion in a file. It returns the number of unreadable lines.
+func readAssertions(ctx context.Context, path string, use func(assertionLine)) (unread int, err error) {
+	err = logline.Each(path, func(l logline.Line) error {
 		var line assertionLine
-		switch err := json.Unmarshal([]byte(text), &line); {
-		case cut:
-			unread, long = unread+1, long+1
+		switch err := json.Unmarshal([]byte(l.Text), &line); {
+		case strings.TrimSpace(l.Text) == "":
 		case err != nil, line.Assert != nil && (line.kind() == "" || line.Assert.Message == ""):
 			unread++
 		case line.Assert != nil && line.Assert.Message != aboutCgo:
 			use(line)
 		}
-	}
-	return unread, long, ctx.Err()
+		return ctx.Err()
+	})
+	return unread, err
 }

@@ -52,6 +52,9 @@ func (a assertion) finding() string {
 	return findingUnused
 }
 
+// assertionFailed is the kind of anomaly of an assertion that was false.
+const assertionFailed = "assertion-failed"
+
 // assertionColumns are the columns of the result's table.
 var assertionColumns = []string{"assertion", "kind", "finding"}
 
@@ -59,24 +62,21 @@ var assertionColumns = []string{"assertion", "kind", "finding"}
 func (c Assertions) Check(ctx context.Context, _ history.History) verdict.Result {
 	r := verdict.Result{Checker: "assertions", Category: verdict.Assertion, Verdict: verdict.Valid, Counts: make(map[string]int)}
 	all := make(map[string]*assertion)
-	cut := 0
 	for _, file := range c.Files {
 		node := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
-		unread, long, err := readAssertions(ctx, file, func(l assertionLine) { c.add(all, l, node, &r) })
+		unread, err := readAssertions(ctx, file, func(l assertionLine) { c.add(all, l, node, &r) })
 		if err != nil {
-			return verdict.Result{Checker: r.Checker, Category: r.Category, Summary: fmt.Sprintf("Cannot read the assertions: %v.", err)}
+			r = verdict.Result{Checker: r.Checker, Category: r.Category, Summary: fmt.Sprintf("Cannot read the assertions: %v.", err)}
+			r.Exercised.Try(verdict.Feature{Kind: verdict.Log, Name: node + "'s assertions"}, false)
+			return r
 		}
 		r.Counts["lines that cannot be read"] += unread
-		cut += long
 	}
 	r.Table = &verdict.Table{Columns: assertionColumns}
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		r.Table.Rows = append(r.Table.Rows, []string{all[key].message, all[key].kind, all[key].finding()})
 	}
-	if c.conclude(&r); cut > 0 && r.Verdict == verdict.Valid {
-		r.Verdict, r.Advice, r.Counts[countCut] = verdict.Unknown, "Give the assertions smaller details.", cut
-		r.Summary = fmt.Sprintf("Rift could not read %s of more than %d MiB.", words.Count(cut, "assertion"), maxAssertionLine>>20)
-	}
+	c.conclude(&r)
 	return r
 }
 
@@ -93,7 +93,12 @@ func (c Assertions) add(all map[string]*assertion, l assertionLine, node string,
 	switch {
 	case !reached:
 	case kind == assertReachable, kind != assertUnreachable && l.Assert.Condition:
-		a.held = true
+		// Some programs log only the failures of an assertion, so a failure is no sign that a fixed
+		// build would log it.
+		if a.held = true; kind == assertAlways {
+			r.Exercised.Try(verdict.Feature{Kind: verdict.Rule, Name: assertionFailed}, true)
+			r.Exercised.Try(verdict.Feature{Kind: verdict.Rule, Name: l.Assert.Message}, true)
+		}
 	case kind == assertSometimes || a.broken:
 	case slices.Contains(c.Damaged, node):
 		r.Counts["excused"]++
@@ -105,7 +110,7 @@ func (c Assertions) add(all map[string]*assertion, l assertionLine, node string,
 
 // violation explains an assertion that failed on a node.
 func (l assertionLine) violation(node string) verdict.Anomaly {
-	a := verdict.Anomaly{Kind: "assertion-failed", Node: node, Quote: l.Assert.Message}
+	a := verdict.Anomaly{Kind: assertionFailed, Node: node, Quote: l.Assert.Message}
 	a.Rule, a.Summary = "The system's code asserts that this is always true.", fmt.Sprintf("On %s, %q was false", node, l.Assert.Message)
 	if l.kind() == assertUnreachable {
 		a.Rule, a.Summary = "The system's code asserts that this is unreachable.", fmt.Sprintf("On %s, %q was reached", node, l.Assert.Message)

@@ -58,7 +58,7 @@ func TestAssertionsOfSeveralNodesAreOne(t *testing.T) {
 func TestAssertionsInALargeFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "n1.jsonl")
 	line := `{"antithesis_assert":{"assert_type":"always","message":"a","condition":true}}` + "\n"
-	text := strings.Repeat(line, 20_000) + `{"antithesis_assert":"` + strings.Repeat("x", 3*maxAssertionLine) + "\"}\n" + strings.Replace(line, "true", "false", 1)
+	text := strings.Repeat(line, 20_000) + `{"antithesis_assert":"` + strings.Repeat("x", 3<<20) + "\"}\n" + strings.Replace(line, "true", "false", 1)
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}

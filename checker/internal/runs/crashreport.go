@@ -1,28 +1,26 @@
 package runs
 
 import (
-	"bufio"
 	"io"
 	"regexp"
 	"slices"
 	"strings"
 
 	"rift/harness/history"
+	"rift/internal/history/logline"
 )
 
 // logLine is a line of a log.
 type logLine struct {
 	text   string // its beginning
 	whole  string
-	cut    bool  // even whole lacks its end
 	number int   // from 1
 	end    int64 // the offset of its last byte
 }
 
 // logReader reads a log by lines, and can look ahead.
 type logReader struct {
-	in       *bufio.Reader
-	source   countingReader
+	in       *logline.Reader
 	ahead    []logLine
 	lines    int     // how many were read from in
 	previous logLine // the line before current
@@ -30,31 +28,18 @@ type logReader struct {
 	err      error
 }
 
-type countingReader struct {
-	io.Reader
-	n int64
-}
+func newLogReader(in io.Reader) *logReader { return &logReader{in: logline.NewReader(in)} }
 
-func (c *countingReader) Read(p []byte) (int, error) {
-	n, err := c.Reader.Read(p)
-	c.n += int64(n)
-	return n, err
-}
-
-func newLogReader(in io.Reader) *logReader {
-	l := &logReader{source: countingReader{Reader: in}}
-	l.in = bufio.NewReaderSize(&l.source, maxLogLine)
-	return l
-}
+// beginning returns as much of a line as is quoted.
+func beginning(line string) string { return strings.ToValidUTF8(line[:min(len(line), maxLogLine)], "") }
 
 // peek returns the line that follows the current one after i others.
 func (l *logReader) peek(i int) (text string, ok bool) {
 	for len(l.ahead) <= i && l.err == nil {
-		var cut bool
-		if text, cut, l.err = readLogLine(l.in, maxSearched); l.err == nil {
+		var line logline.Line
+		if line, l.err = l.in.Next(); l.err == nil {
 			l.lines++
-			start := strings.ToValidUTF8(text[:min(len(text), maxLogLine)], "")
-			l.ahead = append(l.ahead, logLine{start, text, cut, l.lines, l.source.n - int64(l.in.Buffered()) - 1})
+			l.ahead = append(l.ahead, logLine{beginning(line.Text), line.Text, l.lines, line.End - 1})
 		}
 	}
 	if len(l.ahead) <= i {

@@ -61,9 +61,6 @@ func (s *logScan) scan(ctx context.Context, file string) error {
 	for start := int64(0); ctx.Err() == nil && in.next(); start = in.current.end + 1 {
 		s.reach(start)
 		s.found.counts["lines"]++
-		if in.current.cut {
-			s.found.counts[countCut]++
-		}
 		s.read(in)
 		if s.recent = append(s.recent, in.current); len(s.recent) > lastWords {
 			s.recent = s.recent[1:]

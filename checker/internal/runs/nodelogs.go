@@ -1,13 +1,9 @@
 package runs
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,7 +12,9 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/behaviour"
+	"rift/internal/history/logline"
 )
 
 // NodeLogs searches the nodes' logs and exits for crashes, data races and fatal errors. These are
@@ -59,10 +57,9 @@ func DamagedNodes(plan history.Plan, evidence []history.Evidence) (nodes []strin
 	return slices.Compact(nodes)
 }
 
-// Limits on what is read and reported.
+// Limits on what is reported.
 const (
 	maxLogLine         = 4 << 10 // bytes quoted per line
-	maxSearched        = 4 << 20 // bytes examined per line
 	maxLogReports      = 4       // findings reported per kind; the rest are only counted
 	maxDistinctReports = 24      // likewise, if each has another message
 )
@@ -90,6 +87,11 @@ func (n NodeLogs) Check(ctx context.Context, _ history.History) verdict.Result {
 		r.Summary = fmt.Sprintf("Cannot search the logs: %v.", err)
 		return r
 	}
+	var unread error // of the first log that could not be read
+	for _, node := range n.absent() {
+		r.Exercised.Try(verdict.Feature{Kind: verdict.Log, Name: node}, false)
+		unread = cmp.Or(unread, fmt.Errorf("the log of %s is missing", node))
+	}
 	if len(n.Files) == 0 {
 		r.Summary = "There are no node logs, so crashes could not be detected."
 		return r
@@ -99,25 +101,25 @@ func (n NodeLogs) Check(ctx context.Context, _ history.History) verdict.Result {
 		stressed = append(stressed, stress{interval{0, history.Never}, node, corrupted})
 	}
 	for _, file := range n.Files {
-		node := nodeOf(file)
+		node := logline.NodeOf(file)
 		s := logScan{logRules: rules, node: node, exits: n.exitsOf(node), stressed: stressed, found: found}
 		s.views = slices.DeleteFunc(slices.Clone(n.Views), func(v history.View) bool { return v.Node != node })
 		s.masked = slices.DeleteFunc(slices.Clone(n.Stacks), func(d history.StackDump) bool {
 			return d.Node != node || !d.Masked || crashSignals[d.Signal] == ""
 		})
 		s.parts = inLog(node, stressed, logSamples(s.views, s.exits))
-		if err := s.scan(ctx, file); err != nil {
-			r.Summary = fmt.Sprintf("Cannot read the logs: %v.", err)
-			return r
-		}
+		err := s.scan(ctx, file)
+		r.Exercised.Try(verdict.Feature{Kind: verdict.Log, Name: node}, err == nil)
+		unread = cmp.Or(unread, err)
 	}
-	n.checkExits(stressed, found)
+	if unread == nil { // a log that was not read may explain an exit
+		n.checkExits(stressed, found)
+	}
 	if found.conclude(&r, rules); len(r.Anomalies) > 0 {
 		return r
 	}
-	if cut := r.Counts[countCut]; cut > 0 {
-		r.Verdict, r.Advice = verdict.Unknown, "Make the nodes log shorter lines."
-		r.Summary = fmt.Sprintf("Only the first %d MiB of %s could be searched for crashes.", maxSearched>>20, words.Count(cut, "log line"))
+	if unread != nil {
+		r.Verdict, r.Summary = verdict.Unknown, fmt.Sprintf("Cannot read the logs: %v.", unread)
 		return r
 	}
 	r.Summary = fmt.Sprintf("No crashes, data races or fatal errors in %s of %s", words.Count(r.Counts["lines"], "line"), words.Count(len(n.Files), "log"))
@@ -170,14 +172,19 @@ func compileAll(texts []string) (all []*regexp.Regexp, err error) {
 	return all, nil
 }
 
-// nodeOf returns the node whose log a file is.
-func nodeOf(file string) string { return strings.TrimSuffix(filepath.Base(file), ".log") }
+// absent returns the nodes that had logged something, but whose logs are not among the files.
+func (n NodeLogs) absent() (nodes []string) {
+	known := lists.Map(n.Files, logline.NodeOf)
+	for _, v := range n.Views {
+		if v.Logged > 0 && !slices.Contains(known, v.Node) {
+			nodes = lists.AddOnce(nodes, v.Node)
+		}
+	}
+	return nodes
+}
 
 // CountCaughtPanics names the count of panics that the nodes caught.
 const CountCaughtPanics = "caught_panics"
-
-// countCut names the count of lines that are too long to be read in full.
-const countCut = "cut_lines"
 
 // countStops names the count of deliberate stops.
 const countStops = "expected_stops"
@@ -287,19 +294,4 @@ func (r logRules) find(line string) *logRule {
 		return nil
 	}
 	return &r.faults[at]
-}
-
-// readLogLine reads one line, and reports whether it was cut at the limit.
-func readLogLine(in *bufio.Reader, limit int) (text string, cut bool, err error) {
-	var line []byte
-	for more := true; more && err == nil; {
-		var part []byte
-		part, more, err = in.ReadLine()
-		room := limit - len(line)
-		line, cut = append(line, part[:min(len(part), room)]...), cut || len(part) > room
-	}
-	if len(line) > 0 && errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return strings.ToValidUTF8(string(line), "\uFFFD"), cut, err
 }

@@ -1,11 +1,9 @@
 package runs
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +12,7 @@ import (
 	"rift/checker/internal/words"
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/internal/history/logline"
 )
 
 // Recovery checks that the system recovers once every fault is healed: all nodes run, and serve
@@ -231,7 +230,7 @@ const quoted = 12
 func (c Recovery) quote(nodes []string) (lines []string) {
 	told := make(map[string]bool)
 	for _, path := range c.Logs {
-		node := nodeOf(path)
+		node := logline.NodeOf(path)
 		if len(nodes) > 0 && !slices.Contains(nodes, node) {
 			continue
 		}
@@ -263,19 +262,11 @@ var digits = regexp.MustCompile(`[0-9]+`)
 
 // lastLines returns the last limit lines of a file.
 func lastLines(path string, limit int) (lines []string, err error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	in := bufio.NewReaderSize(f, maxLogLine)
-	for {
-		line, _, err := readLogLine(in, maxLogLine)
-		if err != nil {
-			return lines, nil
-		}
-		if lines = append(lines, line); len(lines) > limit {
+	err = logline.Each(path, func(line logline.Line) error {
+		if lines = append(lines, beginning(line.Text)); len(lines) > limit {
 			lines = lines[1:]
 		}
-	}
+		return nil
+	})
+	return lines, err
 }

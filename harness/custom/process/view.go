@@ -43,6 +43,10 @@ func (d *Driver) View(ctx context.Context, n harness.Node) (history.View, error)
 	if err := json.Unmarshal(value, &seen); err != nil {
 		return seen, fmt.Errorf("invalid view of %s: %s: must be an object such as %s", n.Name, quote(value), `{"state":"leader","leader":"n1","term":3}`)
 	}
+	var present struct{ Term *uint64 }
+	if json.Unmarshal(value, &present) == nil && present.Term != nil && seen.Term == 0 {
+		seen.Blank = []history.ViewField{history.TermField}
+	}
 	return seen, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"rift/harness"
@@ -78,7 +79,9 @@ func (d *Driver) leadership(n harness.Node, r *request, a response) (v history.V
 	if err != nil {
 		return v, err
 	}
-	v.Leader = d.nodes.Name(v.Leader)
+	if v.Leader = d.nodes.Name(v.Leader); v.Leader == "" && string(value) != "null" {
+		v.Blank = append(v.Blank, history.LeaderField)
+	}
 	if v.State == "" {
 		v.State = "follower"
 		if v.Leader == n.Name {
@@ -103,23 +106,31 @@ func (d *Driver) leaderByID(n harness.Node, r *request, a response) (string, err
 }
 
 // readPosition adds the term, the revision and the hash in a response to a view. A missing number
-// is 0, which many encoders leave out.
+// is no error, since many encoders leave out a 0, but only a number that is present counts as blank.
 func (r *request) readPosition(body []byte, v *history.View) (err error) {
-	number := func(field, path string, to *uint64) {
+	number := func(field history.ViewField, path string, to *uint64) {
 		if found, _ := Find(body, path); path == "" || found == nil || err != nil {
 			return
 		}
 		text, _ := Text(body, path)
 		if *to, err = strconv.ParseUint(text, 10, 64); err != nil {
-			err = ops.Misconfigured{Err: fmt.Errorf("%.80q at %s is not a whole number", text, path), Fix: "check `" + field + ":` in " + r.field()}
+			err = ops.Misconfigured{Err: fmt.Errorf("%.80q at %s is not a whole number", text, path), Fix: fmt.Sprintf("check `%s:` in %s", field, r.field())}
+		} else if *to == 0 {
+			v.Blank = append(v.Blank, field)
 		}
 	}
-	number("term", r.Term, &v.Term)
-	number("revision", r.Revision, &v.Revision)
-	if r.Hash != "" && v.Revision > 0 && err == nil {
-		if v.StateHash, err = Text(body, r.Hash); err != nil {
-			err = ops.Misconfigured{Err: err, Fix: "check `hash:` in " + r.field(), Doubtful: true}
-		}
+	number(history.TermField, r.Term, &v.Term)
+	number(history.RevisionField, r.Revision, &v.Revision)
+	if r.Hash == "" || err != nil {
+		return err
 	}
-	return err
+	switch hash, err := Text(body, r.Hash); {
+	case v.Revision > 0 && err != nil:
+		return ops.Misconfigured{Err: err, Fix: "check `hash:` in " + r.field(), Doubtful: true}
+	case v.Revision > 0:
+		v.StateHash = hash
+	case err == nil && slices.Contains(v.Blank, history.RevisionField): // there is nothing to compare yet
+		v.Blank = append(v.Blank, history.HashField)
+	}
+	return nil
 }

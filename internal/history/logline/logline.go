@@ -5,10 +5,7 @@
 package logline
 
 import (
-	"bufio"
-	"bytes"
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -16,8 +13,11 @@ import (
 	"rift/harness/history"
 )
 
-// MaxBytes is how much of a log is read.
+// MaxBytes is how much of a log [Read] holds in memory, and how much of it has marks.
 const MaxBytes = 64 << 20
+
+// maxShown is how many bytes of a line [Read] keeps.
+const maxShown = 1 << 20
 
 // A Log is the log of a node, without its empty lines.
 type Log struct {
@@ -31,15 +31,20 @@ type Line struct {
 	Text  string
 	At    time.Duration // since the start of the run
 	Timed bool          // At is known
-	// Offset is where it begins in its file.
-	Offset int64
+	// Offset is where it begins in its file, and End where the next line begins.
+	Offset, End int64
+	Unfinished  bool // it lacks its newline
 }
 
-// Read reads the logs of a run.
+// NodeOf returns the node whose log a file is.
+func NodeOf(path string) string { return strings.TrimSuffix(filepath.Base(path), ".log") }
+
+// Read reads the logs of a run in order to show them, and shortens those that are very long. A
+// verdict must rest on [Select] or a [Reader] instead, which have no limits.
 func Read(run *history.Run) (logs []Log) {
 	var unmarked []Log
 	for _, path := range run.Logs {
-		l := Log{Node: strings.TrimSuffix(filepath.Base(path), ".log"), Path: path}
+		l := Log{Node: NodeOf(path), Path: path}
 		l.Lines, l.Err = readLines(path)
 		if marks := readMarks(MarksPath(path)); len(marks) > 0 {
 			l.useMarks(marks)
@@ -56,26 +61,17 @@ func Read(run *history.Run) (logs []Log) {
 }
 
 func readLines(path string) (lines []Line, err error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	var offset, next int64
-	in := bufio.NewScanner(f)
-	in.Buffer(nil, 1<<20)
-	in.Split(func(data []byte, atEOF bool) (int, []byte, error) {
-		advance, line, err := bufio.ScanLines(data, atEOF)
-		offset, next = next, next+int64(advance)
-		return advance, line, err
+	err = Each(path, func(line Line) error {
+		if line.End > MaxBytes {
+			return errors.New("the file is larger than 64 MB; the rest was skipped")
+		}
+		if len(line.Text) > maxShown {
+			line.Text = strings.ToValidUTF8(line.Text[:maxShown], "")
+		}
+		if line.Text != "" {
+			lines = append(lines, line)
+		}
+		return nil
 	})
-	for in.Scan() {
-		if next > MaxBytes {
-			return lines, errors.New("the file is larger than 64 MB; the rest was skipped")
-		}
-		if len(in.Bytes()) > 0 {
-			lines = append(lines, Line{Text: string(bytes.ToValidUTF8(in.Bytes(), []byte("\uFFFD"))), Offset: offset})
-		}
-	}
-	return lines, in.Err()
+	return lines, err
 }

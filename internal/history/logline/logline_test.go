@@ -70,3 +70,28 @@ func TestMarksCountForMoreThanTimestamps(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestSelectReadsPastAnyLimit(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "n1.log")
+	f, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const first, last = "keep 1\nkeep cu", "\nkeep 3\nkeep cut"
+	_, err = f.WriteString(first + "keep 2\n")
+	_, far := f.WriteAt([]byte(last), MaxBytes) // the hole is one long line
+	if err := errors.Join(err, far, f.Close()); err != nil {
+		t.Fatal(err)
+	}
+	run := &history.Run{Views: []history.View{{Node: "n1", Started: true, Logged: int64(len(first))}, {Node: "n2", Started: true, Logged: 3}}}
+	processes, err := Select(run, path, func(text string) bool { return strings.HasPrefix(text, "keep") })
+	var got []string
+	for i, p := range processes {
+		for _, line := range p.Lines {
+			got = append(got, fmt.Sprint(i, ": ", line.Text))
+		}
+	}
+	if want := []string{"0: keep 1", "1: keep 2", "1: keep 3"}; err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}

@@ -36,6 +36,9 @@ func readMarks(path string) (marks []Mark) {
 func (l Log) useMarks(marks []Mark) {
 	for i := range l.Lines {
 		line := &l.Lines[i]
+		if line.Offset >= MaxBytes {
+			return
+		}
 		for len(marks) > 1 && marks[1].Offset <= line.Offset {
 			marks = marks[1:]
 		}

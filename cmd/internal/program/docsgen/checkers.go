@@ -245,12 +245,6 @@ var checkerRows = []checkerRow{
 		rejects: "checker/internal/replicas/invariants_test.go",
 	},
 	{
-		code: "replicas.unmatchedPatterns", name: "invariants",
-		guarantee: "each of the system file's patterns for those matches a line, or the run is unknown",
-		cost:      "O(n)",
-		rejects:   "checker/internal/replicas/observe_test.go",
-	},
-	{
 		code: "replicas.EachGroup", name: "convergence, invariants",
 		guarantee: "both, within each group of a sharded system",
 		cost:      "O(n)",

@@ -39,7 +39,7 @@ func TestEachGroupHasALeaderOfItsOwn(t *testing.T) {
 		if err := os.WriteFile(log, []byte(lines.String()), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		invariants, _ := checker.InvariantsOf(&history.Run{Test: twoGroups, Logs: []string{log}})
+		invariants := checker.Observe(&history.Run{Test: twoGroups, Logs: []string{log}}).Invariants
 		if r := invariants.Check(t.Context(), nil); r.Verdict != want || broken != (want == checker.Invalid) {
 			t.Errorf("leaders %s: %s, ended early: %t; want %s", leaders, r.Verdict, broken, want)
 		}

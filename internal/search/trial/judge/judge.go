@@ -59,12 +59,18 @@ func checkStore(ctx context.Context, r *history.Run, w workloads.Workload, notes
 		}
 		checkers = append(checkers, checker.Named{Name: "final-reads", Checker: c})
 	}
-	invariants, note := checker.InvariantsOf(r)
-	if note != "" {
-		notes = append(notes, note)
-	}
-	all := slices.Concat(checkers, checkersOf(r, invariants))
+	observed := checker.Observe(r)
+	notes = append(notes, observed.Notes...)
+	all := slices.Concat(checkers, checkersOf(r, observed.Invariants))
 	results := checker.Run(ctx, h, all)
+	for i, named := range all {
+		if _, ok := named.Checker.(checker.Evidence); ok { // unlike that of the invariants, every run has it
+			results[i].Exercised.Add(observed.Exercised)
+			if results[i].Verdict == checker.Valid {
+				results[i].Advice = observed.Advice
+			}
+		}
+	}
 	completeAnomalies(ctx, r, h, all, results)
 	if note := requireOverlap(r, checkers, results); note != "" && checker.NewReport(results, nil).Verdict == checker.Valid {
 		notes = append(notes, note)
@@ -96,6 +102,7 @@ func checkStore(ctx context.Context, r *history.Run, w workloads.Workload, notes
 		}
 	}
 	report := checker.NewReport(append(results, checkPlan(r)...), append(notes, r.Problems...))
+	report.Suspicions = observed.Suspicions
 	explainUnknown(r, &report)
 	addSweepExtent(r, &report)
 	return addServiceLimits(r, report), rejected
