@@ -61,12 +61,8 @@ func brokenRegisters(ops []history.Operation, results []checker.Result) bool {
 	})
 }
 
-// LogStory returns the story of an anomaly whose proof is a line that a node logged at some time.
-func (a Analysis) LogStory(kind, node string, at time.Duration) string {
-	did := "logged this"
-	if kind == NoRestart {
-		did = "first failed to start"
-	}
+// NodeStory returns a story that says what a node did at some time, and in which state it was.
+func (a Analysis) NodeStory(node, did string, at time.Duration) string {
 	text := fmt.Sprintf("%s %s at %s.", node, did, prose.Moment(at))
 	if r, all := a.cluster.role(node, at), a.cluster.conditions(node, at, at); r.kind != unknownRole || len(all) > 0 {
 		text += " " + describe("It", r, all) + "."

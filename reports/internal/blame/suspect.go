@@ -55,6 +55,10 @@ const (
 	LostOnNode = "lost-on-node"
 	// NoRestart means that a node did not start again.
 	NoRestart = "no-restart"
+	// NoRecovery means that a node or the whole system did not serve again.
+	NoRecovery = "no-recovery"
+	// slowRecovery means that the system served again too late.
+	slowRecovery = "slow-recovery"
 	// unclassified is a violation of linearizability that has no more specific name. It accompanies
 	// other kinds, and does not suggest a separate cause.
 	unclassified = "nonlinearizable"
@@ -68,6 +72,11 @@ var (
 	// given the same response.
 	storedKinds = []string{"duplicate-elements", "dirty-update", "G1a", "future-read", "too-high", "expired-early"}
 )
+
+// IsOutage reports whether a kind of anomaly means that a node or the system did not serve.
+func IsOutage(kind string) bool {
+	return kind == NoRestart || kind == NoRecovery || kind == slowRecovery
+}
 
 // suspect finds the node that probably caused an anomaly.
 func (c *cluster) suspect(ops []history.Operation, a checker.Anomaly) Suspect {

@@ -11,6 +11,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/history/logline"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
@@ -39,6 +40,8 @@ type Mark struct {
 	Fault int           `json:"fault,omitempty"`
 	// Began is when its operation was invoked, or else At.
 	Began time.Duration `json:"-"`
+	// LastSuccess means that it stands for the beginning of an outage, which nothing records.
+	LastSuccess bool `json:"-"`
 }
 
 // Limits on the marks of one violation.
@@ -75,6 +78,9 @@ func (r Run) ofAnomaly(a checker.Anomaly, logged time.Duration) []Mark {
 	}
 	if marks := r.ofOperations(a); marks != nil {
 		return marks
+	}
+	if a.Node == "" && blame.IsOutage(a.Kind) {
+		return r.ofOutage(a)
 	}
 	mark, ok := r.ofCommand()
 	if !ok {
@@ -239,29 +245,92 @@ func (r Run) ofCommand() (Mark, bool) {
 	return Mark{}, false
 }
 
-// ofNode marks when a node logged a violation, or else when it crashed.
+// Recorded returns the time that the checkers have recorded for an anomaly, or 0 if they know only
+// that it had occurred by the end of the run.
+func (r Run) Recorded(a checker.Anomaly) time.Duration {
+	if a.Time == history.Never || a.Time == r.Length() {
+		return 0
+	}
+	return a.Time
+}
+
+// ofOutage marks the last success before an outage of the whole system, and its end if it had one.
+func (r Run) ofOutage(a checker.Anomaly) []Mark {
+	until := cmp.Or(r.Recorded(a), history.Never)
+	var last time.Duration
+	for i := range r.Ops {
+		if o := &r.Ops[i]; o.Type == history.OK && o.Completed < until {
+			last = max(last, o.Completed)
+		}
+	}
+	var marks []Mark
+	if last > 0 {
+		marks = append(marks, lastSuccess(last, "before the outage", a))
+	}
+	if until != history.Never {
+		marks = append(marks, instant(Violation, until, "the outage ends", a.Summary))
+	}
+	if marks == nil {
+		return nil
+	}
+	// The fault that stops a system may begin a moment after its last success.
+	return append(marks, r.faultsBetween(last, min(until, last+blame.Recent))...)
+}
+
+// ofNode marks when a node logged a violation, or else the recorded time of the violation. If
+// neither is known, it marks when the node went down or began to hang.
 func (r Run) ofNode(a checker.Anomaly, logged time.Duration) (Mark, bool) {
 	const exitsWithin = time.Second // of its last words
-	since := logged
-	for i := 0; logged == 0 && i < len(r.Ops); i++ { // a crash that it has recovered from is not the one
+	own := lists.Filter(r.Exits, func(e history.NodeExit) bool { return e.Node == a.Node })
+	crashes := lists.Filter(own, func(e history.NodeExit) bool {
+		return e.Code != 0 && e.Signal() != "SIGKILL" && e.Signal() != "SIGTERM"
+	})
+	if logged > 0 {
+		// A line may get its time only after the exit, so the nearest one on either side counts.
+		slices.SortStableFunc(crashes, func(x, y history.NodeExit) int { return cmp.Compare((x.Time - logged).Abs(), (y.Time - logged).Abs()) })
+		if len(crashes) > 0 && (crashes[0].Time-logged).Abs() < exitsWithin {
+			return r.exitMark(crashes[0]), true
+		}
+		return instant(Violation, logged, cmp.Or(a.Node, "a node")+" logs the violation", a.Summary), true
+	}
+	if at := r.Recorded(a); at > 0 {
+		if exit, ok := lists.Find(own, func(e history.NodeExit) bool { return e.Time == at }); ok {
+			return r.exitMark(exit), true
+		}
+		return instant(Violation, at, prose.Kind(a.Kind), a.Summary), true
+	}
+	if a.Quote != "" && !a.Exited { // such as an assertion, which a crash says nothing about
+		return Mark{}, false
+	}
+	var served time.Duration // a crash that the node has recovered from is not the one
+	for i := range r.Ops {
 		if o := &r.Ops[i]; o.Type == history.OK && o.Node == a.Node {
-			since = max(since, o.Completed)
+			served = max(served, o.Completed)
 		}
 	}
-	var crash *history.NodeExit
-	for i, e := range r.Exits {
-		crashed := e.Code != 0 && e.Signal() != "SIGKILL" && e.Signal() != "SIGTERM"
-		if crashed && (e.Node == a.Node || a.Node == "") && (crash == nil || crash.Time < since) {
-			crash = &r.Exits[i]
-		}
+	crash, stayedDown := lists.Find(crashes, func(e history.NodeExit) bool { return e.Time >= served })
+	hang, hangs := lists.Find(r.Stacks, func(d history.StackDump) bool { return d.Node == a.Node && d.Signal == "" })
+	switch {
+	case hangs && (!stayedDown || a.Kind == blame.NoRecovery && !a.Exited):
+		return instant(Violation, hang.Time, a.Node+" hangs", r.stackAt(a.Node, hang.Time)), true
+	case stayedDown:
+		return r.exitMark(crash), true
+	case blame.IsOutage(a.Kind) && served > 0:
+		return lastSuccess(served, "on "+a.Node, a), true
+	case len(crashes) > 0:
+		return r.exitMark(crashes[len(crashes)-1]), true
 	}
-	if crash != nil && (logged == 0 || (crash.Time-logged).Abs() < exitsWithin) {
-		return instant(Violation, crash.Time, crash.Node+" exits with "+crash.Status(), r.stackAt(crash.Node, crash.Time)), true
-	}
-	if hang := slices.IndexFunc(r.Stacks, func(d history.StackDump) bool { return d.Node == a.Node && d.Signal == "" }); hang >= 0 && logged == 0 {
-		return instant(Violation, r.Stacks[hang].Time, a.Node+" hangs", r.stackAt(a.Node, r.Stacks[hang].Time)), true
-	}
-	return instant(Violation, logged, cmp.Or(a.Node, "a node")+" logs the violation", a.Summary), logged > 0
+	return Mark{}, false
+}
+
+func lastSuccess(at time.Duration, where string, a checker.Anomaly) Mark {
+	m := instant(Violation, at, "last success "+where, a.Summary)
+	m.LastSuccess = true
+	return m
+}
+
+func (r Run) exitMark(e history.NodeExit) Mark {
+	return instant(Violation, e.Time, e.Node+" exits with "+e.Status(), r.stackAt(e.Node, e.Time))
 }
 
 // stackAt returns the last stack that was taken of a node up to some time, with a line for each

@@ -11,7 +11,6 @@ import (
 	"rift/internal/history/behaviour"
 	"rift/internal/history/logline"
 	"rift/internal/prose"
-	"rift/reports/internal/blame"
 )
 
 const (
@@ -90,23 +89,22 @@ func Telling(list []Line, node string, v Window, n int) (texts []string) {
 	return texts
 }
 
-// Quoted returns the first log line that an anomaly quotes as proof, or nil. For a node that did
-// not restart, it returns the last line that was not a repetition.
-func Quoted(list []Line, a checker.Anomaly) (line *Line) {
-	proof := make(map[string]bool)
-	for _, s := range a.Steps {
-		proof[prose.Clip(strings.TrimPrefix(s, a.Node+": "), excerptRunes)] = true
-	}
-	for i, l := range list {
-		if l.Node != a.Node || !proof[l.Text] {
-			continue
+// Quoted returns when a node logged the first line that an anomaly quotes, or 0. If the node has
+// logged that line several times, it returns the time that is nearest to a given one.
+func Quoted(list []Line, a checker.Anomaly, near time.Duration) time.Duration {
+	for _, step := range a.Steps {
+		text := prose.Clip(step, excerptRunes)
+		var times []time.Duration
+		for _, l := range list {
+			if l.Node == a.Node && l.Text == text {
+				times = append(times, time.Duration(l.At))
+			}
 		}
-		if line = &list[i]; a.Kind != blame.NoRestart {
-			return line
+		if len(times) > 0 {
+			return slices.MinFunc(times, func(x, y time.Duration) int { return cmp.Compare((x - near).Abs(), (y - near).Abs()) })
 		}
-		delete(proof, l.Text)
 	}
-	return line
+	return 0
 }
 
 // rankOf returns a line's rank: 0 near one of the first violations, 1 near another one, 2 for

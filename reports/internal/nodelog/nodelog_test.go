@@ -11,24 +11,18 @@ import (
 	"rift/checker"
 	"rift/harness/history"
 	"rift/internal/history/logline"
-	"rift/reports/internal/blame"
 )
 
 // TestProofFromLogsHasATime finds when a node wrote what an anomaly quotes.
 func TestProofFromLogsHasATime(t *testing.T) {
 	lines := []Line{{Node: "n1", At: 1, Text: "up"}, {Node: "n2", At: 2, Text: "panic"}, {Node: "n1", At: 3, Text: "panic"}, {Node: "n1", At: 4, Text: "up"}}
-	for want, a := range map[int64]checker.Anomaly{
-		3: {Kind: "panic", Node: "n1", Steps: []string{"panic"}},
-		1: {Kind: "panic", Node: "n1", Steps: []string{"up", "panic"}},
-		2: {Kind: blame.NoRestart, Node: "n2", Steps: []string{"n2: panic", "n1: up"}},
-	} {
-		if got := Quoted(lines, a); got == nil || got.At != want {
-			t.Errorf("%+v: got %+v, want the line at %d", a, got, want)
+	for _, c := range []struct {
+		steps      []string
+		near, want time.Duration
+	}{{[]string{"panic"}, 0, 3}, {[]string{"up", "panic"}, 0, 1}, {[]string{"up", "panic"}, 5, 4}, {[]string{"other", "panic"}, 0, 3}, {[]string{"other"}, 0, 0}} {
+		if got := Quoted(lines, checker.Anomaly{Node: "n1", Steps: c.steps}, c.near); got != c.want {
+			t.Errorf("%+v: got the line at %d", c, got)
 		}
-	}
-	// The fourth line says what the node has said before.
-	if got := Quoted(lines, checker.Anomaly{Kind: blame.NoRestart, Node: "n1", Steps: []string{"n1: up", "n1: panic"}}); got == nil || got.At != 3 {
-		t.Errorf("got %+v, want the line at 3", got)
 	}
 }
 

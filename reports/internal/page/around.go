@@ -58,13 +58,13 @@ func Moments(run *history.Run, rep checker.Report) (times []time.Duration) {
 	return times
 }
 
-// mark adds the marks of each violation, and returns the positions of the operations that the page
-// needs for them.
+// mark frames the marks of each violation, and returns the positions of the operations that the
+// page needs for them.
 func (p *Page) mark(r moment.Run, results []checker.Result, shown []checker.Anomaly) (positions []int) {
 	const neighbours = 50 // on each side of a mark
 	for i, a := range shown {
 		f := &p.Data.Violations[i]
-		f.Marks, f.Check = orEmpty(r.Marks(a, time.Duration(max(0, f.When)))), checkOf(r.Test, results, a)
+		f.Check = checkOf(r.Test, results, a)
 		if len(a.Ops) == 0 && a.Frontier == nil && len(f.Marks) > 0 {
 			f.frame(r.Phases)
 		}

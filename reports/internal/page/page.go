@@ -129,9 +129,9 @@ func New(run *history.Run, rep checker.Report) Page {
 	logs := logline.Read(run)
 	p.Data.Logs = nodelog.Lines(logs)
 	p.Decision = newDecision(run, list, p.Data.Logs)
-	shown := p.explain(run, rep, ops, logs, found[:min(len(found), maxAnomalies)])
-	p.Found = len(found) + len(shown) - min(len(found), maxAnomalies)
 	whole := moment.Run{Run: run, Ops: ops, Faults: p.Data.Bands, Logs: logs}
+	shown := p.explain(whole, rep, found[:min(len(found), maxAnomalies)])
+	p.Found = len(found) + len(shown) - min(len(found), maxAnomalies)
 	marked := p.mark(whole, rep.Results, shown)
 	p.Data.Ops = choose(ops, shown, append(marked, p.addAround(whole, shown)...), p.clearest()...).table(ops)
 	p.Data.Clocks, p.Clocks = chart.Clocks(run.Clocks)

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,11 +9,11 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
-	"rift/internal/history/logline"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/blame"
 	"rift/reports/internal/fault"
+	"rift/reports/internal/moment"
 	"rift/reports/internal/nodelog"
 )
 
@@ -43,22 +44,28 @@ func (p Page) Scale() string {
 
 // explain adds the story of each violation that the page shows, and groups all violations by cause.
 // It returns the anomalies, including any examples that the analysis added.
-func (p *Page) explain(run *history.Run, rep checker.Report, ops []history.Operation, logs []logline.Log, shown []checker.Anomaly) []checker.Anomaly {
+func (p *Page) explain(r moment.Run, rep checker.Report, shown []checker.Anomaly) []checker.Anomaly {
+	run, ops := r.Run, r.Ops
 	analysis := blame.Analyze(run, ops, rep.Results, shown)
 	p.Causes = analysis.Causes
 	for i, a := range analysis.Anomalies {
-		f, suspect := newFocus(ops, a), analysis.Suspects[i]
-		if a.Observed > 0 {
+		f, suspect, logged := newFocus(ops, a), analysis.Suspects[i], p.logged(r, a)
+		f.Marks = orEmpty(r.Marks(a, logged))
+		switch {
+		case a.Observed > 0:
 			f.at(int64(a.Observed))
-		} else if f.From < 0 {
-			if line := nodelog.Quoted(p.Data.Logs, a); line != nil {
-				f.at(line.At)
-				suspect.Story = analysis.LogStory(a.Kind, line.Node, time.Duration(line.At))
+		case f.From >= 0, len(f.Marks) == 0, run.Test.Exec != nil:
+		case logged > 0:
+			f.at(int64(logged))
+			suspect.Story = analysis.NodeStory(a.Node, "logged this", logged)
+		default:
+			if f.atMarks(); a.Kind == blame.NoRestart && r.Recorded(a) > 0 {
+				suspect.Story = analysis.NodeStory(a.Node, "first failed to start", a.Time)
 			}
 		}
 		var traces []finding.Trace
 		if i == 0 {
-			traces = finding.Traces(run, a, logs)
+			traces = finding.Traces(run, a, r.Logs)
 			p.traces = traces
 		}
 		leadUp := finding.LeadUp(run, a, traces)
@@ -70,6 +77,9 @@ func (p *Page) explain(run *history.Run, rep checker.Report, ops []history.Opera
 		if a.Observed > 0 {
 			v.Time = "the check began at " + v.Time
 		}
+		if len(f.Marks) > 0 && f.Marks[0].LastSuccess {
+			v.outage(f, p.Data.Bands)
+		}
 		if suspect.Acknowledged > 0 {
 			v.loss(&f, p.Data.Bands)
 		}
@@ -80,10 +90,40 @@ func (p *Page) explain(run *history.Run, rep checker.Report, ops []history.Opera
 	return analysis.Anomalies
 }
 
+// logged returns when a node logged the line that proves an anomaly, or 0 if it has no such line.
+// An anomaly about an exit or an outage only quotes the end of a log, which may be from any time.
+func (p *Page) logged(r moment.Run, a checker.Anomaly) time.Duration {
+	by := r.Recorded(a)
+	if len(a.Ops) > 0 || a.Exited || blame.IsOutage(a.Kind) || a.Quote == "" && by > 0 {
+		return 0
+	}
+	return min(nodelog.Quoted(p.Data.Logs, a, by), cmp.Or(by, history.Never))
+}
+
+// atMarks focuses on the period from the first mark to the last one of the violation itself.
+func (f *focus) atMarks() {
+	f.at(int64(f.Marks[0].At))
+	for _, m := range f.Marks {
+		if m.Kind == moment.Violation {
+			f.When = int64(m.At)
+		}
+	}
+}
+
 // at focuses on the second before and after a time.
 func (f *focus) at(t int64) {
 	f.Began, f.When = t, t
 	f.From, f.To = max(0, t-int64(time.Second)), t+int64(time.Second)
+}
+
+// outage says what the times of an outage mean, and which faults were active during it. The one
+// that caused it may have begun a moment after the last success.
+func (v *Violation) outage(f focus, list []fault.Band) {
+	if v.Time = "last success at " + prose.Moment(time.Duration(f.Began)); f.When > f.Began {
+		v.Time += ", serving again at " + prose.Moment(time.Duration(f.When))
+	}
+	f.When = max(f.When, f.Began+int64(blame.Recent))
+	v.Faults = f.faults(list)
 }
 
 // longLoss is how long after a loss it may be noticed before the timeline shows only the loss.
