@@ -81,10 +81,14 @@ func Settled(s *Soak, c Recheck) bool {
 	return c.Verdict == checker.Valid || slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Recheck == c.Name && r.Outcome == OutcomeInvalid && s.isCurrent(r) })
 }
 
-// whyUnguarded describes the first regression case without a result, or returns "".
+// whyUnguarded describes the first regression case without a result, or else the first earlier
+// finding that has failed again without a run to show it. It returns "" if there is neither.
 func (s *Soak) whyUnguarded() string {
 	if c, ok := lists.Find(s.Rechecks, func(c Recheck) bool { return c.IsCase && !Settled(s, c) }); ok {
 		return fmt.Sprintf("The regression case %s has no verdict. %s", c.Name, c.Reason)
+	}
+	if c, ok := lists.Find(s.Rechecks, func(c Recheck) bool { return c.Verdict == checker.Invalid && !Settled(s, c) }); ok && s.State != Done {
+		return fmt.Sprintf("The earlier finding %s has failed again, but the soak was stopped before it could keep such a run.", c.Name)
 	}
 	return ""
 }

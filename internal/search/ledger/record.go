@@ -50,6 +50,8 @@ type Soak struct {
 	Name    string `json:"name"`   // also the name of its directory
 	Seed    int64  `json:"seed"`   // determines all runs
 	System  string `json:"system"` // the system under test
+	// SeedGiven means that the user has chosen the seed. Earlier soaks then do not affect the runs.
+	SeedGiven bool `json:"seed_given,omitempty"`
 	// Command describes the command under test. It is nil for a system with nodes.
 	Command *Command `json:"command,omitempty"`
 	// Seeds is the range of a search, such as 1..100. It is empty for a soak.

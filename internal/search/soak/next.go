@@ -75,6 +75,10 @@ func (s *Soak) firstMissing() int {
 // nextRun records the next run, and returns the job that runs it. The error may be [ErrNoRun].
 func (s *Soak) nextRun() (job, error) {
 	run, number, mustFinish, err := s.next()
+	if errors.Is(err, ErrNoRun) && len(s.last) > 0 && s.running == 0 && !s.halted() {
+		run, number, mustFinish, err = s.last[0], s.firstMissing(), true, nil
+		s.last = s.last[1:]
+	}
 	if err != nil {
 		return job{}, err
 	}

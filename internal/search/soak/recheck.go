@@ -70,13 +70,19 @@ func (s *Soak) nextRecheck() (job, bool) {
 	}}, true
 }
 
-// queue makes a test one of the next runs, if it is valid. It may be that of a recheck.
+// queue makes a test one of the next runs, if it is valid. It may be that of a recheck. What a soak
+// learns from a run changes the runs after it. So if the user has given the seed, the run of an
+// earlier soak's finding comes last.
 func (s *Soak) queue(t history.Test, style string, c Recheck) {
 	run, err := s.plan.RunOf(t)
 	if run.Source, run.Recheck, run.Style = ledger.RecheckSource, c.Name, style; c.Verdict == checker.Invalid {
 		run.Inherits = c.Failure
 	}
-	if err == nil {
+	switch {
+	case err != nil:
+	case s.Record.SeedGiven && c.Name != "" && !c.IsCase:
+		s.last = append(s.last, run)
+	default:
 		s.plan.First = append(s.plan.First, run)
 	}
 }

@@ -50,6 +50,7 @@ type Soak struct {
 	ledger     *ledger.Ledger
 	files      contents            // of the build; nil if the record is not kept
 	plan       Plan                // its First has only the runs that are yet to begin
+	last       []Run               // of rechecks, which wait until the soak has no other run
 	again      []ledger.Run        // unfinished runs from before the soak was resumed
 	symptoms   []finding.Symptom   // one of each that the runs have had, apart from those in repeats
 	repeats    []repeat            // that have yet to begin

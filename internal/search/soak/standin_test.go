@@ -27,6 +27,7 @@ type standIn struct {
 	opening  bool
 	files    int // that each run writes
 	required []string
+	rechecks []Recheck
 	// run returns the name of the test that fails in a run, if any. It may be nil.
 	run func(ctx context.Context, number int) (string, error)
 
@@ -43,7 +44,8 @@ func (s *standIn) Owed(int) (Run, error)           { return Run{}, ErrNoRun }
 
 func (s *standIn) Begin(k *Soak) (Plan, error) {
 	s.dir = k.Dir
-	return Plan{Required: s.required}, nil
+	runOf := func(t history.Test) (Run, error) { return s.next(int(t.Seed)) }
+	return Plan{Required: s.required, Rechecks: s.rechecks, RunOf: runOf}, nil
 }
 
 // Examine lets each run show its own number.

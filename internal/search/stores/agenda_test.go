@@ -43,16 +43,24 @@ func TestEachItemAndWorkloadHasARunBeforeAnyIsRepeated(t *testing.T) {
 	}
 }
 
-func TestTheNextSoakRepeatsTheOpeningAndThenContinues(t *testing.T) {
+func TestTheNextSoakRepeatsTheOpeningAndThenContinuesUnlessItsSeedIsGiven(t *testing.T) {
 	store, series := t.TempDir(), simulatedFile(t, watched)
 	opening := len(firstRuns(t, series))
-	night := func(name string) []string {
+	night := func(name string, seedGiven bool) []string {
 		s := begun(t, series, filepath.Join(store, name))
+		s.record.SeedGiven = seedGiven
+		s.openMemory(series.System.Name())
 		runs := runsWhile(t, s, func(had int) bool { return had < opening+10 })
 		s.remember(new(runs[0].Entry(1)), new(history.Run))
 		return lists.Map(runs, func(r Run) string { return r.Source })
 	}
-	monday, tuesday := night("monday"), night("tuesday")
+	monday := night("monday", false)
+	for _, name := range []string{"given", "given again"} { // these neither continue a night, nor does a night continue them
+		if given := night(name, true); !slices.Equal(given, monday) {
+			t.Errorf("the first soak has\n%q\nand one with a given seed\n%q", monday, given)
+		}
+	}
+	tuesday := night("tuesday", false)
 	if !slices.Equal(monday[:opening], tuesday[:opening]) || slices.ContainsFunc(tuesday[opening:], func(item string) bool { return slices.Contains(monday, item) }) {
 		t.Errorf("the first soak has\n%q\nand the second\n%q", monday, tuesday)
 	}

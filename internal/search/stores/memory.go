@@ -36,11 +36,16 @@ type memory struct {
 // openMemory reads the soak's memory, or starts one from that of the latest soak of a system.
 func (s *Subject) openMemory(system string) {
 	const mostTurns = 1 << 30
-	if s.series.Base != "" { // a change gets the likeliest items, and nights must not skip them
+	// A change gets the likeliest items, and a given seed always the same ones. Nights must neither
+	// skip those items nor forget their own, so such soaks are recorded as another system.
+	continues := s.series.Base == "" && !s.record.SeedGiven
+	if s.series.Base != "" {
 		system += " with a change"
+	} else if s.record.SeedGiven {
+		system += " with a seed"
 	}
 	m, from := latest(s.dir, memoryFile, func(m *memory) bool { return m.System == system })
-	if from != "" && s.series.Base != "" {
+	if from != "" && !continues {
 		*m = memory{}
 	} else if from != "" {
 		*m = memory{Earlier: m.Total}

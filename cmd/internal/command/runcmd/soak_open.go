@@ -102,7 +102,7 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 		return nil, fmt.Errorf("create the soak's directory: %w", err)
 	}
 	s, err := a.newSoak(*o, dir, &reports.Soak{
-		Version: reports.SoakVersion, Name: o.test.Name, Seed: o.test.Seed, System: o.test.System,
+		Version: reports.SoakVersion, Name: o.test.Name, Seed: o.test.Seed, SeedGiven: c.Flags().Changed("seed"), System: o.test.System,
 		Time: history.Duration(o.time), Wanted: o.part.Share(o.runs), Flags: givenFlags(c.Flags()), Rift: build.Version(),
 		Started: now, State: reports.SoakRunning, Generation: soak.Generation,
 	})
