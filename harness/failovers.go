@@ -68,6 +68,12 @@ func (f *failovers) takeover() (longest time.Duration) {
 	return longest
 }
 
+// hasLeader reports whether views have named a leader.
+func (f *failovers) hasLeader() (named bool) {
+	f.record.tracker.with(func(t *replication.Tracker) { named = t.Summary().HasLeader })
+	return named
+}
+
 // StandIn implements [nemesis.Failovers]. In a written plan, "leader" means just that, unless the
 // fault asks for a failover.
 func (f *failovers) StandIn(p history.PlannedFault) (node string) {
@@ -87,7 +93,7 @@ func (f *failovers) Await(ctx context.Context, fault int) bool {
 		f.record.tracker.with(func(t *replication.Tracker) { done = !t.Awaits(fault) })
 		return done
 	}
-	if replaced() {
+	if replaced() || f.generated() && f.Test.Design.FixedPrimary {
 		return true
 	}
 	if budget := max(waitFactor*time.Duration(f.Test.Time), minWaitBudget); f.generated() && (!f.paced() || f.gaveUp.Load() || f.waited() > budget) {
@@ -95,7 +101,8 @@ func (f *failovers) Await(ctx context.Context, fault int) bool {
 	}
 	if !f.wait(ctx, f.failoverLimit(fault), replaced) {
 		// A store may replace a node that has exited, but not one that is cut off, or the reverse.
-		f.gaveUp.Store(f.takeover() == 0 && (f.waitedInVain.Swap(true) || f.Test.Plan == ""))
+		again := f.waitedInVain.Swap(true)
+		f.gaveUp.Store(f.takeover() == 0 && (again || f.Test.Plan == ""))
 		return false
 	}
 	now := f.record.Now()
@@ -105,12 +112,13 @@ func (f *failovers) Await(ctx context.Context, fault int) bool {
 
 // failoverLimit returns how long a fault may wait. A generated one waits less once a failover has
 // been measured, or if it has overlapped with others, which may have left too few nodes for one.
+// Without a view, that measurement may have been a mere stall, so one wait in a run ignores it.
 func (f *failovers) failoverLimit(fault int) time.Duration {
 	const factor, margin, overlapped = 2, 3 * time.Second, 30 * time.Second
 	limit, alone := max(replication.Patience, time.Duration(f.Test.Recovery)), false
 	f.record.tracker.with(func(t *replication.Tracker) { alone = t.Alone(fault) })
 	switch known := max(f.takeover(), f.Test.Pace.Failover()); {
-	case !f.generated():
+	case !f.generated(), alone && !f.hasLeader() && !f.waitedInVain.Load() && f.Test.Design.OwesFailover(false):
 	case known > 0:
 		return min(limit, factor*known+margin)
 	case !alone:

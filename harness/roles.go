@@ -59,7 +59,10 @@ func byRole(nodes []Node) (groups [][]Node) {
 }
 
 // internal reports whether n is a node that clients do not connect to.
-func (c *Cluster) internal(n Node) bool {
+func (c *Cluster) internal(n Node) bool { return c.hasOtherRole(n) || c.test.IsWitness(n.Name) }
+
+// hasOtherRole reports whether n has a role that clients do not connect to.
+func (c *Cluster) hasOtherRole(n Node) bool {
 	r, ok := c.system.(Roled)
 	return ok && n.Role != r.ClientRole()
 }

@@ -150,6 +150,7 @@ func Run(ctx context.Context, s Spec) (err error) {
 func newRun(s Spec, record *Recorder) *run {
 	s.System = systemFor(s.System, s.Test)
 	s.Test.Roles, s.Test.Groups = RolesOf(s.System, s.Test), GroupsOf(s.System, s.Test)
+	s.Test.Design = TraitsOf(s.System).Design
 	c := &Cluster{hosts: s.Hosts, system: s.System, test: s.Test, tag: s.Tag, dir: s.Dir, log: s.Log, record: record}
 	if s.Test.KeepQuorum {
 		c.keepQuorum()

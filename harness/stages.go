@@ -86,7 +86,7 @@ func (c *Cluster) endRecoveries(ctx context.Context, ask func(context.Context) [
 	for i, v := range views {
 		if before, asked := starts[v.Node]; asked && c.startsOf(v.Node) != before {
 			views[i] = history.View{Node: v.Node, State: history.Unreachable, Internal: v.Internal, Group: v.Group}
-		} else if v.Counts() && v.State != history.Unreachable {
+		} else if v.Counts() && v.State != history.Unreachable || c.test.IsWitness(v.Node) && v.State == history.Up {
 			c.setStageLocked(ctx, history.StageServing, v.Node)
 		}
 	}

@@ -12,18 +12,17 @@ import (
 )
 
 // AwaitProgress waits until the nodes that run have acknowledged a write, and reports whether they
-// have. They get twice the system's recovery time. If the system states none, or elects no
-// leaders, they need not serve, and it waits only for a moment.
+// have. They get twice the system's recovery time. If the system states none, or a majority
+// of its nodes need not serve, it waits only for a moment.
 func (f *failovers) AwaitProgress(ctx context.Context) bool {
 	count := func() (n int) {
 		f.record.tracker.with(func(t *replication.Tracker) { n = t.Writes() })
 		return n
 	}
-	elects := false
-	f.record.tracker.with(func(t *replication.Tracker) { elects = t.Summary().Elects })
+	expected := f.Test.Design.Quorum == history.AnyMajority || f.hasLeader() && !f.Test.Design.MayNeedMoreThanMajority()
 	limit := 2 * time.Duration(f.Test.Recovery)
-	if !elects || limit == 0 {
-		limit, elects = 3*cmp.Or(f.Test.Pace.Fixed(), time.Second), false
+	if !expected || limit == 0 {
+		limit, expected = 3*cmp.Or(f.Test.Pace.Fixed(), time.Second), false
 	}
 	waiting, cancel := sched.WithTimeout(ctx, limit)
 	defer cancel()
@@ -34,7 +33,7 @@ func (f *failovers) AwaitProgress(ctx context.Context) bool {
 			before = count()
 		}
 		if !sched.Sleep(waiting, 50*time.Millisecond) {
-			return !elects || len(f.cluster.down()) > 1 // another has exited by itself
+			return !expected || len(f.cluster.down()) > 1 // another has exited by itself
 		}
 	}
 	return true

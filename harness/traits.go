@@ -52,6 +52,9 @@ type Traits struct {
 	// of these fields.
 	ViewFields []history.ViewField
 
+	// Design says how the system replicates its data.
+	Design history.Design
+
 	// MustHit makes a run invalid if a "sometimes" or "reachable" assertion in the system's code
 	// was never hit.
 	MustHit bool

@@ -19,10 +19,10 @@ func (c *Cluster) launch(node string) Launch {
 	return c.launches[node]
 }
 
-// firstVersion returns the version with which a node starts. Only nodes that clients connect to
+// firstVersion returns the version with which a node starts. Only nodes of the clients' role
 // have an older one.
 func (c *Cluster) firstVersion(node string) string {
-	if n, _ := c.Node(node); c.internal(n) {
+	if n, _ := c.Node(node); c.hasOtherRole(n) {
 		return ownVersion
 	}
 	return cmp.Or(c.test.UpgradeFrom, ownVersion)
@@ -40,11 +40,11 @@ func (c *Cluster) firstLaunches() (all map[string]Launch, err error) {
 }
 
 // NextVersion returns the version to which the test upgrades a node, or "" if there is none or the
-// node already has it. Only nodes that clients connect to are upgraded.
+// node already has it. Only nodes of the clients' role are upgraded.
 func (c *Cluster) NextVersion(node string) string {
 	n, _ := c.Node(node)
 	next := cmp.Or(c.test.Upgrade, ownVersion)
-	if now, _ := c.versions.Load(node); c.internal(n) || now == next || now == nil && next == ownVersion {
+	if now, _ := c.versions.Load(node); c.hasOtherRole(n) || now == next || now == nil && next == ownVersion {
 		return ""
 	}
 	return next

@@ -27,6 +27,7 @@ import (
 	"rift/harness"
 	"rift/harness/history"
 	"rift/harness/internal/directory"
+	"rift/internal/base/lists"
 	"rift/internal/systemfile"
 )
 
@@ -166,8 +167,16 @@ func (s *System) Nodes() (n int) {
 	return n
 }
 
-// LeastNodes returns the minimum number of nodes: one of the client role, plus all other roles.
-func (s *System) LeastNodes() int { return s.Nodes() - s.roleNamed(s.file.Clients).Nodes + 1 }
+// LeastNodes returns the minimum number of nodes: one of the client role, plus all other roles. It
+// includes each witness that the system file names, and a node that holds data.
+func (s *System) LeastNodes() int {
+	least, names := s.Nodes()-s.roleNamed(s.file.Clients).Nodes+1, harness.NodeNames(s.Nodes())
+	named := lists.Filter(s.file.Design.Witnesses, func(witness string) bool { return slices.Contains(names, witness) })
+	for _, witness := range named {
+		least = max(least, slices.Index(names, witness)+1, len(named)+1)
+	}
+	return least
+}
 
 // MostNodes returns the maximum number of nodes, and the reason for the limit. A system file that
 // lists each node separately allows no more than it lists.
@@ -304,6 +313,16 @@ func (s *System) Warnings() []string { return s.file.Warnings }
 
 // serving returns the nodes that clients talk to.
 func (s *System) serving(all []harness.Node) []harness.Node {
+	return slices.DeleteFunc(slices.Clone(s.ofClientRole(all)), s.isWitness)
+}
+
+// isWitness reports whether a node votes, but holds no data.
+func (s *System) isWitness(n harness.Node) bool {
+	return slices.Contains(s.file.Design.Witnesses, n.Name) || slices.Contains(s.file.Design.Witnesses, n.Role)
+}
+
+// ofClientRole returns the nodes that clients talk to, and the witnesses of their role.
+func (s *System) ofClientRole(all []harness.Node) []harness.Node {
 	if len(s.file.Roles) == 1 {
 		return all
 	}

@@ -16,6 +16,7 @@ import (
 	"rift/harness/internal/attempt"
 	"rift/harness/internal/host"
 	"rift/harness/internal/ops"
+	"rift/internal/base/lists"
 	"rift/internal/base/sched"
 	"rift/internal/systemfile"
 )
@@ -110,8 +111,9 @@ func (s *System) initialize(ctx context.Context, all []harness.Node) error {
 	if !s.file.HasFormingSteps() || len(clients) == 0 || s.state().initialized {
 		return nil
 	}
+	others := lists.Filter(s.ofClientRole(all), func(n harness.Node) bool { return n.Name != clients[0].Name })
 	err := s.retry(ctx, func() error {
-		for _, n := range clients {
+		for _, n := range s.ofClientRole(all) {
 			asking, cancel := context.WithTimeout(ctx, askTime)
 			err := accepts(asking, n, s.ports(n).Peer)
 			cancel()
@@ -125,7 +127,7 @@ func (s *System) initialize(ctx context.Context, all []harness.Node) error {
 		err = s.runUntilSuccess(ctx, "init", s.file.Init, s.now())
 	}
 	if err == nil {
-		err = s.joinAll(ctx, clients[1:])
+		err = s.joinAll(ctx, others)
 	}
 	s.update(func(p *progress) { p.initialized = err == nil })
 	return err
@@ -209,7 +211,17 @@ func (s *System) serves(ctx context.Context, n harness.Node) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	return accepts(ctx, n, s.ports(n).Client)
+	return s.listens(ctx, n)
+}
+
+// listens returns nil if a node accepts connections on its client port. A witness may listen only
+// for its peers.
+func (s *System) listens(ctx context.Context, n harness.Node) error {
+	err := accepts(ctx, n, s.ports(n).Client)
+	if err != nil && s.isWitness(n) {
+		return accepts(ctx, n, s.ports(n).Peer)
+	}
+	return err
 }
 
 // ports returns the ports of a node.
@@ -258,15 +270,15 @@ func (s *System) canRead() bool {
 	return slices.Contains(s.driver.Functions(), "read") && (!needsSetup || s.state().prepared)
 }
 
-// View returns a node's view of the cluster. If the clients have no view function, a node counts as
-// up when it accepts connections.
+// View returns a node's view of the cluster. A witness counts as up when it accepts connections, and
+// so does any node if the clients have no view function.
 func (s *System) View(ctx context.Context, n harness.Node) (history.View, error) {
 	role := s.role(n, s.now().test)
 	d := s.viewerOf(role)
 	if _, asked := s.file.Client.HTTP[view]; d == nil && asked && role.Name == s.file.Clients {
 		d, _ = s.driver.(Viewer) // for the position alone
 	}
-	if d != nil {
+	if d != nil && (role.View != "" || !s.isWitness(n)) {
 		v, err := d.View(ctx, n)
 		v.Leader = s.directory().Name(v.Leader)
 		if v.Revision == 0 { // hashes of unknown positions cannot be compared
@@ -274,7 +286,7 @@ func (s *System) View(ctx context.Context, n harness.Node) (history.View, error)
 		}
 		return v, err
 	}
-	if err := accepts(ctx, n, s.ports(n).Client); err != nil {
+	if err := s.listens(ctx, n); err != nil {
 		return history.View{}, err
 	}
 	return history.View{Node: n.Name, State: history.Up}, nil

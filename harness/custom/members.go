@@ -176,7 +176,7 @@ func (s *System) Admit(ctx context.Context, leader, n harness.Node, identity str
 	if err == nil && !added {
 		err = s.change(ctx, leader, "add", add, member{node: n})
 	}
-	for _, other := range s.serving(others) {
+	for _, other := range s.ofClientRole(others) {
 		if err != nil {
 			break
 		}
@@ -276,7 +276,7 @@ func (s *System) remove(ctx context.Context, via harness.Node, m member) error {
 
 // Transfer makes a member the leader. If to is empty, that is the next node.
 func (s *System) Transfer(ctx context.Context, leader harness.Node, to string) error {
-	voters := lists.Map(s.serving(s.now().all), func(n harness.Node) member { return member{node: n} })
+	voters := lists.Map(s.ofClientRole(s.now().all), func(n harness.Node) member { return member{node: n} })
 	if s.members().List.Steps != nil {
 		listed, err := s.list(ctx, leader)
 		if err != nil {

@@ -34,6 +34,7 @@ func (s *System) Traits() harness.Traits {
 		VersionLine:    s.file.VersionLine,
 		Invariants:     s.invariants(),
 		ViewFields:     s.viewFields(),
+		Design:         s.file.Design,
 		MustHit:        s.MustHit(),
 	}
 }

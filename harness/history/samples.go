@@ -20,11 +20,11 @@ type View struct {
 	Voters    []string `json:"voters,omitempty"`
 	// the fields that the response had, although their values above are 0 or empty
 	Blank []ViewField `json:"blank,omitempty"`
-	// clients do not use nodes of its role, so it does not count towards the verdict
+	// it is a witness, or clients do not use its role, so it does not count towards the verdict
 	Internal bool `json:"internal,omitempty"`
 	// it is Internal, but the nodes that clients use name it as their leader
 	Named bool `json:"named,omitempty"`
-	// it is ready to replace its leader by itself; only some clients can tell
+	// Deprecated: Rift ignores it. A system declares its [Design] instead.
 	Elects bool `json:"elects,omitempty"`
 	// for how many nanoseconds no node had made progress, without faults and without requests; set
 	// only if Rift has given up waiting for the nodes to reach the same revision
@@ -68,7 +68,7 @@ const Retired = "retired"
 const CatchUpTime = 20 * time.Second
 
 // Counts reports whether the node counts towards the verdict: it is a member, is not retired, and
-// has a role that clients use.
+// serves clients.
 func (v View) Counts() bool { return v.State != NoMember && v.State != Retired && !v.Internal }
 
 // GroupViews returns the views of a group's members, as if the group were a cluster by itself.

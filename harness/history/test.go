@@ -41,6 +41,8 @@ type Test struct {
 	Roles []string `json:"roles,omitempty"`
 	// in a sharded system, the roles that are replica groups
 	Groups []string `json:"groups,omitempty"`
+	// what the system declares about its replication
+	Design Design `json:"design,omitzero"`
 	// additional nodes that membership faults may add
 	Spares      int `json:"spares,omitempty"`
 	Concurrency int `json:"concurrency"` // workers, one connection each

@@ -48,7 +48,7 @@ func (Etcd) Restarts(t history.Test) []string { return etcdFile().Restarts(t) }
 // Traits returns the traits that the system file declares.
 func (Etcd) Traits() harness.Traits {
 	t := etcdFile().Traits()
-	return harness.Traits{Options: t.Options, StopLines: t.StopLines, Invariants: t.Invariants}
+	return harness.Traits{Options: t.Options, StopLines: t.StopLines, Invariants: t.Invariants, Design: t.Design}
 }
 
 // Launch returns how to start a node.

@@ -60,7 +60,10 @@ func (Reference) Functions() []string {
 
 // Traits returns the node's options and abilities.
 func (s Reference) Traits() harness.Traits {
-	return harness.Traits{Options: s.Options(), Abilities: s.Abilities(), Invariants: history.Invariants{Terms: history.ElectionTerms}}
+	return harness.Traits{
+		Options: s.Options(), Abilities: s.Abilities(),
+		Invariants: history.Invariants{Terms: history.ElectionTerms}, Design: history.Design{Quorum: history.AnyMajority},
+	}
 }
 
 // Options returns the options of the node and its client.

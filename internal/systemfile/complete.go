@@ -49,6 +49,7 @@ func (r *reader) complete(d *document) File {
 	r.checks(&f)
 	r.unusedArguments(&f)
 	r.spared(&f)
+	r.design(&f)
 	r.testTemplates(&f)
 	r.vary(&f)
 	r.variables(&f)
@@ -91,6 +92,11 @@ func (r *reader) roles(f *File, only Role) {
 	names := lists.Map(f.Roles, func(role Role) string { return role.Name })
 	if f.Clients == "" {
 		f.Clients = names[len(names)-1]
+		for _, name := range names {
+			if !slices.Contains(f.Design.Witnesses, name) {
+				f.Clients = name
+			}
+		}
 	} else if !slices.Contains(names, f.Clients) {
 		r.NotOneOf("clients", f.Clients, names)
 	}

@@ -30,7 +30,9 @@ var (
 	)
 )
 
-var fileFields = []yamlconf.Field[document]{
+var fileFields = slices.Concat(generalFields, yamlconf.Embed(designFields, func(d *document) *history.Design { return &d.Design }))
+
+var generalFields = []yamlconf.Field[document]{
 	yamlconf.NewField("name", systemName, func(d *document, v string) { d.Name = v },
 		"the system's name; default: the file name without its extension"),
 	yamlconf.NewField("doc", yamlconf.String, func(d *document, v string) { d.Doc = v },
@@ -48,7 +50,7 @@ var fileFields = []yamlconf.Field[document]{
 		setRoles,
 		"several kinds of node, in the order in which they start"),
 	yamlconf.NewField("clients", yamlconf.String, func(d *document, v string) { d.Clients = v },
-		"the role that clients connect to; default: the last one"),
+		"the role that clients connect to; default: the last one that is not among the witnesses"),
 	yamlconf.NewField("max-nodes", nodeCount, func(d *document, v int) { d.MaxNodes = v },
 		"the limit for --nodes, such as 1 for a server that does not form a cluster; the S3 service does not count; default: 9"),
 	yamlconf.NewField("options", yamlconf.Map("a mapping from names to options", optionName, option), setOptions,

@@ -57,6 +57,8 @@ type File struct {
 	Recover *Recover    `json:",omitempty"` // nil: the cluster must recover by itself
 	Vary    Vary        `json:",omitzero"`
 
+	Design history.Design `json:",omitzero"` // of its replication
+
 	// the version that the upgrade fault installs; it replaces the Program, Image, Dockerfile or
 	// Debian (space-separated) of the role named by Clients
 	Upgrade string

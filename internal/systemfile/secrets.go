@@ -175,7 +175,7 @@ var structural = strings.Fields(`File.Path File.Name File.Clients File.Upgrade F
 	Mount.Place Build.Name Build.Context Client.Functions Option.Name Fault.Name SQL.Protocol Request.Method
 	Operation.Name Operation.Except File.Vary File.Templates File.Exempt File.Dependencies Action.Role Action.Function
 	OwnOperation.OwnOperation Check.Check Role.Service Role.Buckets Client.Proto
-	Kubernetes.Manifests Kubernetes.Chart Kubernetes.Values Kubernetes.Pods`)
+	Kubernetes.Manifests Kubernetes.Chart Kubernetes.Values Kubernetes.Pods File.Design`)
 
 // rewrite returns a deep copy of the file in which each string that may hold a secret is replaced.
 // Key is the name of the string's field, entry or file, or the flag before it.

@@ -13,9 +13,13 @@ import (
 // has no such majority. It is [Liveness] for the time in which the fault in [history.MajorityLane]
 // was the only one, and the system's recovery time is its limit.
 //
-// That applies only to a store that has elected leaders in the run, and that promises to recover
-// from the faults of the storm.
+// The store must promise to recover from the faults of the storm. Unless its design says that any
+// majority serves, the checker applies only if it has elected leaders in the run, and a failure is
+// only a suspicion.
 func MajorityOf(r *history.Run) verdict.Checker {
+	if r.Test.Design.MayNeedMoreThanMajority() {
+		return nil
+	}
 	recovery := Recovery{Within: time.Duration(r.Test.Recovery), Survives: r.Test.Survives, Restarts: r.Test.Restarts, Holds: r.Holds}
 	for _, heal := range r.Evidence {
 		waited := time.Duration(heal.Measures[history.MeasureNoProgress] * float64(time.Millisecond))
@@ -30,7 +34,7 @@ func MajorityOf(r *history.Run) verdict.Checker {
 			return e.Time > alone.from && !e.Skipped && !e.Has(history.EffectAdmin)
 		}) || slices.ContainsFunc(r.Exits, func(e history.NodeExit) bool { return alone.from < e.Time && e.Time < alone.to })
 		core := othersThan(r.Views, inject.Nodes)
-		if disturbed || len(core) <= len(inject.Nodes) || !hasElected(r.Views, alone.from) {
+		if disturbed || len(core) <= len(inject.Nodes) || r.Test.Design.Quorum != history.AnyMajority && !hasElected(r.Views, alone.from) {
 			continue
 		}
 		if recovery.excusesOutage(r.History, alone) || recovery.excuseHolds(alone.from, waited).why != "" {

@@ -20,5 +20,6 @@ run: |
   fi
   exec postgres -D $DATA/db $SETTINGS
 sql: {protocol: postgres, isolation: serializable, route: leader}
+failover: false
 stop: SIGINT
 op-timeout: 3s

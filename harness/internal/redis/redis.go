@@ -82,15 +82,15 @@ func (d Driver) View(ctx context.Context, n harness.Node) (history.View, error) 
 	case s.mode == cluster && s.follows == "": // each primary leads only its own slots
 		return history.View{Node: n.Name, State: harness.StateLeader}, nil
 	case s.mode == cluster:
-		return history.View{Node: n.Name, State: "follower", Elects: true}, nil
+		return history.View{Node: n.Name, State: "follower"}, nil
 	case s.follows != "":
-		return history.View{Node: n.Name, State: "follower", Leader: d.Nodes.Name(s.follows), Elects: s.mode == sentinel}, nil
+		return history.View{Node: n.Name, State: "follower", Leader: d.Nodes.Name(s.follows)}, nil
 	}
 	err = d.probe(ctx, s, c)
 	refusal, refused := errors.AsType[serverError](err)
 	switch to, redirected := refusal.redirect(n.IP); {
 	case redirected:
-		return history.View{Node: n.Name, State: "follower", Leader: d.Nodes.Name(to), Elects: true}, nil
+		return history.View{Node: n.Name, State: "follower", Leader: d.Nodes.Name(to)}, nil
 	case refused && refusal.code() != "LOADING": // it knows no leader
 		return history.View{Node: n.Name, State: "follower"}, nil
 	case err != nil:

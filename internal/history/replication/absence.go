@@ -17,15 +17,22 @@ type absence struct {
 	fault   int
 	nodes   []string
 	leaders []string // among the nodes
+	writer  string   // among the nodes, the only one that accepted writes, if views name no leader
 	began   time.Duration
 	acked   int  // writes until then
 	healthy bool // the cluster had recovered from any faults before it
 	alone   bool // no other fault has been active at the same time
 
 	asked    time.Duration // when the first write went to another node; 0 until then
-	resumed  bool          // another node has acknowledged a write
+	resumed  time.Duration // when another node first acknowledged one; 0 until then
 	replaced bool          // there has been a failover or an eviction
+	// Another node has restarted meanwhile. It may have won an election only because of that.
+	restarts bool
 }
+
+// servedBefore reports whether another node had acknowledged a write when the heal began. A later
+// write may have needed the absent nodes.
+func (a *absence) servedBefore(heal time.Duration) bool { return a.resumed > 0 && a.resumed <= heal }
 
 // A comeback is the return of a node after an absence.
 type comeback struct {
@@ -62,7 +69,7 @@ func (t *Tracker) Evidence(e history.Evidence) {
 	case e.Step == history.StepInject && !e.Skipped && !e.Has(history.EffectAdmin):
 		t.inject(e)
 	case e.Step == history.StepHeal:
-		t.heal(e.Fault)
+		t.heal(e.Fault, e.Time)
 	}
 }
 
@@ -105,6 +112,9 @@ func (t *Tracker) inject(e history.Evidence) {
 	} else if !t.summary.HasLeader && len(a.nodes) == 1 {
 		t.deposed = a.nodes[0]
 	}
+	if only := t.writes.soleWriter(); !t.summary.HasLeader && t.summary.Writers == OneWriter && slices.Contains(a.nodes, only) {
+		a.writer = only
+	}
 	if anyUp && !slices.ContainsFunc(t.members, up) {
 		t.summary.FullRestarts++
 	}
@@ -133,13 +143,14 @@ func (t *Tracker) absent(e history.Evidence) []string {
 	return cutOff
 }
 
-func (t *Tracker) heal(fault int) {
+func (t *Tracker) heal(fault int, began time.Duration) {
 	delete(t.active, fault)
 	t.ackedAtHeal = t.writes.acked
 	a := t.absenceOf(fault)
 	if a == nil {
 		return
 	}
+	t.countTry(a, began)
 	if a.healthy && a.alone && t.Awaits(fault) && (len(t.returns) == 0 || len(a.nodes) == 1) {
 		t.summary.Unreplaced = max(t.summary.Unreplaced, history.Duration(t.now-a.began))
 	}
@@ -149,10 +160,13 @@ func (t *Tracker) heal(fault int) {
 	if a.alone && len(a.nodes) == len(t.members) && t.node(a.nodes[0]).down {
 		t.restarted = t.now
 	}
-	if a.alone && a.resumed && !a.replaced && !t.summary.HasLeader && len(a.nodes) == 1 && !t.Awaits(fault) {
+	if a.alone && a.servedBefore(began) && !a.replaced && !t.summary.HasLeader && len(a.nodes) == 1 && !t.Awaits(fault) {
 		t.node(a.nodes[0]).dispensable = true
 	}
 	t.absences = slices.DeleteFunc(t.absences, func(other *absence) bool { return other == a })
+	for _, other := range t.absences {
+		other.restarts = other.restarts || t.node(a.nodes[0]).down
+	}
 	for _, name := range a.nodes {
 		if slices.ContainsFunc(t.absences, func(other *absence) bool { return slices.Contains(other.nodes, name) }) {
 			continue
@@ -179,7 +193,7 @@ func (t *Tracker) Awaits(fault int) bool {
 		return len(a.leaders) > 0
 	}
 	acking := slices.ContainsFunc(a.nodes, func(name string) bool { return t.node(name).acking })
-	return !a.resumed || acking && t.summary.Writers != AllWriters && t.summary.Writers != ""
+	return a.resumed == 0 || acking && t.summary.Writers != AllWriters && t.summary.Writers != ""
 }
 
 // Alone reports whether an active fault that has taken nodes has not overlapped with another.
@@ -191,7 +205,7 @@ func (t *Tracker) Alone(fault int) bool {
 // resume notes that another node has acknowledged a write during an absence. If writes had stalled,
 // the absent nodes were needed. Views tell whether they were leaders, if the store has any.
 func (t *Tracker) resume(a *absence) {
-	if a.resumed = true; !a.alone || len(a.leaders) > 0 || t.now-a.asked < t.writes.stall() {
+	if a.resumed = t.now; !a.alone || len(a.leaders) > 0 || t.now-a.asked < t.writes.stall() {
 		return
 	}
 	if state := t.node(a.nodes[0]).view.State; !t.summary.HasLeader && (state == history.Up || state == "") {

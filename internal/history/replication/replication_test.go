@@ -55,7 +55,7 @@ func newModel(d design, r *rand.Rand) *model {
 	return m
 }
 
-func (m *model) nodes() []string { return Replicas(m.run.Test) }
+func (m *model) nodes() []string { return m.tracker.members }
 
 // pass lets time pass, with a write at every tick and views at every tenth.
 func (m *model) pass(d time.Duration) {
@@ -174,7 +174,7 @@ func TestGeneratedRuns(t *testing.T) {
 			t.Errorf("seed %d: design %d has %+v, want %+v and the writers %q", seed, m.design, got, m.want, writers[m.design])
 		}
 		lacks := m.design == leaderless || m.design == fixed
-		if got.LacksFailover() != lacks || got.FailedOver() == lacks {
+		if got.NeedsNoLeader() != (m.design == leaderless) || got.FailedOver() == lacks || (TriesOf(&m.run).Worked > 0) == (m.design == fixed) {
 			t.Errorf("seed %d: design %d has %+v", seed, m.design, got)
 		}
 		if late := got.Takeover() - m.takeover; !lacks && (late < 0 || late > 250*time.Millisecond) {
@@ -192,19 +192,9 @@ func TestFollowersThatWereCutOffAreNoEvidenceOfAFailover(t *testing.T) {
 				m.isolate(i+1, node)
 			}
 		}
-		if s := Of(&m.run); s.FailedOver() || s.LacksFailover() {
+		if s := Of(&m.run); s.FailedOver() || s.NeedsNoLeader() {
 			t.Errorf("design %d has %+v", d, s)
 		}
-	}
-}
-
-func TestAStoreThatElectsIsNotExcusedForAFailoverThatNeverCame(t *testing.T) {
-	m := newModel(elected, rand.New(rand.NewPCG(1, 0)))
-	m.takeover = time.Hour
-	m.pass(time.Second)
-	m.isolate(1, m.leaders[0])
-	if s := Of(&m.run); s.FailedOver() || s.LacksFailover() || s.WhyNoFailover() == "" {
-		t.Errorf("got %+v", s)
 	}
 }
 

@@ -38,6 +38,18 @@ func follow(run *history.Run) Outcome {
 	if len(Replicas(run.Test)) == 0 {
 		return Outcome{}
 	}
+	t := track(run)
+	s := t.Summary()
+	for _, c := range t.returns {
+		if c.missed > 0 && receivedSnapshot(filepath.Join(run.Dir, history.NodesDir, c.node+".log"), c) {
+			s.Snapshots, s.SnapshotAfter = s.Snapshots+1, leastPositive(s.SnapshotAfter, c.missed)
+		}
+	}
+	return Outcome{Summary: s, Replaced: t.replaced, Outlasted: t.outlasted}
+}
+
+// track returns a tracker that has followed a whole run.
+func track(run *history.Run) *Tracker {
 	t := NewTracker(run.Test)
 	views := slices.SortedStableFunc(slices.Values(run.Views), func(a, b history.View) int { return cmp.Compare(a.Time, b.Time) })
 	steps := slices.SortedStableFunc(slices.Values(run.Evidence), func(a, b history.Evidence) int { return cmp.Compare(effective(a), effective(b)) })
@@ -60,13 +72,7 @@ func follow(run *history.Run) Outcome {
 		t.Op(run.History[i])
 	}
 	feedUntil(history.Never)
-	s := t.Summary()
-	for _, c := range t.returns {
-		if c.missed > 0 && receivedSnapshot(filepath.Join(run.Dir, history.NodesDir, c.node+".log"), c) {
-			s.Snapshots, s.SnapshotAfter = s.Snapshots+1, leastPositive(s.SnapshotAfter, c.missed)
-		}
-	}
-	return Outcome{Summary: s, Replaced: t.replaced, Outlasted: t.outlasted}
+	return t
 }
 
 // snapshotLine matches the lines with which stores report that they get another node's whole state.

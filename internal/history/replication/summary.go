@@ -52,10 +52,8 @@ type Events struct {
 // no other fault was active.
 type Profile struct {
 	Writers Writers `json:"writers,omitempty"`
-	// HasLeader means that views have named a leader with followers. Elects means that they have
-	// also shown that the store replaces its leader by itself.
+	// HasLeader means that views have named a leader with followers.
 	HasLeader bool             `json:"has_leader,omitempty"`
-	Elects    bool             `json:"elects,omitempty"`
 	Failover  history.Duration `json:"failover,omitempty"`
 	Eviction  history.Duration `json:"eviction,omitempty"`
 	CatchUp   history.Duration `json:"catch_up,omitempty"` // from the heal on
@@ -98,7 +96,7 @@ func (s Summary) Plus(other Summary) Summary {
 	s.FullRestarts += other.FullRestarts
 	s.MemberChanges += other.MemberChanges
 	s.Writers = cmp.Or(s.Writers, other.Writers)
-	s.HasLeader, s.Elects, s.Leaderless = s.HasLeader || other.HasLeader, s.Elects || other.Elects, s.Leaderless || other.Leaderless
+	s.HasLeader, s.Leaderless = s.HasLeader || other.HasLeader, s.Leaderless || other.Leaderless
 	s.Stateless, s.HasFiles = s.Stateless || other.Stateless, s.HasFiles || other.HasFiles
 	s.Failover, s.Eviction = max(s.Failover, other.Failover), max(s.Eviction, other.Eviction)
 	s.Quickest = leastPositive(s.Quickest, other.Quickest)
@@ -111,12 +109,6 @@ func leastPositive[T cmp.Ordered](a, b T) T { return min(cmp.Or(a, b), cmp.Or(b,
 
 // FailedOver reports whether the cluster has continued without a node that it had depended on.
 func (s Summary) FailedOver() bool { return s.Failovers > 0 || s.Evictions > 0 && !s.HasLeader }
-
-// LacksFailover reports whether the store has shown that it has no failover to test. Either it
-// needs none of its nodes, or nothing replaces the one that it needs.
-func (s Summary) LacksFailover() bool {
-	return !s.FailedOver() && s.Failover == 0 && !s.Elects && (s.NeedsNoLeader() || time.Duration(s.Unreplaced) >= Patience)
-}
 
 // Takeover returns the longest time that the store has taken to continue without a node.
 func (p Profile) Takeover() time.Duration { return time.Duration(max(p.Failover, p.Eviction)) }
@@ -154,15 +146,15 @@ func (s Summary) Sentences() (all []string) {
 	add(s.CatchUp > 0, "A catch-up took up to %s.", rounded(s.CatchUp))
 	add(s.Restart > 0, "A restart of all nodes took up to %s.", rounded(s.Restart))
 	add(s.SnapshotAfter > 0, "A node needed a snapshot after it had missed %s.", plural.Count(s.SnapshotAfter, "write"))
-	add(s.LacksFailover(), "%s", s.WhyNoFailover())
+	add(s.WhyNeedsNoFailover() != "", "%s", s.WhyNeedsNoFailover())
 	return all
 }
 
-// WhyNoFailover returns a sentence on why the runs had no failover, or "" if that is not known.
-func (s Summary) WhyNoFailover() string {
+// WhyNeedsNoFailover returns a sentence on why the store has no failover to test, or "" if the runs
+// have not shown that.
+func (s Summary) WhyNeedsNoFailover() string {
 	switch {
-	case time.Duration(s.Unreplaced) >= Patience:
-		return fmt.Sprintf("No node took over from a lost one within %s.", time.Duration(s.Unreplaced).Truncate(time.Second))
+	case s.FailedOver() || s.Failover > 0:
 	case s.Leaderless:
 		return "Writes continued without each node in turn, so the store needs no failover."
 	case s.NeedsNoLeader():

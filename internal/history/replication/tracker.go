@@ -35,6 +35,9 @@ type Tracker struct {
 	returns   []*comeback
 
 	replaced, outlasted []int // see [Outcome]
+
+	tries       Tries  // at a known leader
+	blindMisses []Miss // at nodes that may have led
 }
 
 // A node is what is known about one node.
@@ -47,6 +50,7 @@ type node struct {
 	// How often it has been absent, and whether writes have continued without it.
 	absent      int
 	dispensable bool
+	spared      bool      // like dispensable, but writes may have stalled at first
 	comeback    *comeback // its latest; nil while it is absent
 }
 
@@ -76,12 +80,13 @@ func (t *Tracker) node(name string) *node {
 	return t.nodes[name]
 }
 
-// Replicas returns the nodes that faults may hit, and that share their role with another.
+// Replicas returns the nodes that faults may hit, that hold data, and that share their role with
+// another.
 func Replicas(test history.Test) (nodes []string) {
 	for i := range test.Nodes {
 		name := fmt.Sprint("n", i+1)
 		alone := test.Nodes == 1 || lists.Count(test.Roles, func(role string) bool { return role == test.Role(name) }) == 1
-		if !alone && !test.IsExempt(name) {
+		if !alone && !test.IsExempt(name) && !test.IsWitness(name) {
 			nodes = append(nodes, name)
 		}
 	}

@@ -24,7 +24,6 @@ func (t *Tracker) View(v history.View) {
 	}
 	was := n.view
 	n.view, t.position = v, max(t.position, positionOf(v))
-	t.summary.Elects = t.summary.Elects || v.Elects || v.Term > 0 && v.Leader != "" && v.Leader != v.Node
 	if slices.ContainsFunc(t.leading(), t.hasFollower) {
 		t.summary.HasLeader = true
 	}
@@ -81,7 +80,9 @@ func (t *Tracker) promote(v history.View, known bool) {
 	})
 	switch {
 	case lost != nil:
-		t.failOver(lost, lost.leaders)
+		if t.failOver(lost, lost.leaders); !lost.restarts {
+			t.tries.Worked++
+		}
 	case v.Time > t.changing:
 		t.summary.Failovers++
 	}

@@ -64,7 +64,7 @@ func (t *Tracker) Op(op history.Op) {
 		w.count, w.latency = w.count+1, w.latency+op.Time-invoked.Time
 	}
 	for _, a := range t.absences {
-		if !a.resumed && a.asked > 0 && invoked.Time >= a.began && !slices.Contains(a.nodes, op.Node) {
+		if a.resumed == 0 && a.asked > 0 && invoked.Time >= a.began && !slices.Contains(a.nodes, op.Node) {
 			t.resume(a)
 		}
 	}

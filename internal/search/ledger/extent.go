@@ -15,8 +15,8 @@ import (
 // to.
 var basicKinds = []string{"kill", "power", "partition", "s3-error"}
 
-// Failover is among [Soak.Required] if the store and the soak's flags allow one. A run shows it by
-// having one, or by showing that the store has none.
+// Failover is among [Soak.Required] if the store's design and the soak's flags allow one. A run
+// shows it if its other nodes have taken over, or if the store has shown that it needs no leader.
 const Failover = "failover"
 
 // RealNodes is among [Soak.Required] if the soak also has simulated runs, which would outnumber

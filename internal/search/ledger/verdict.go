@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"rift/checker"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/lists"
+	"rift/internal/history/replication"
 	"rift/internal/prose"
 )
 
@@ -116,10 +118,7 @@ func (s *Soak) whyUntried() string {
 		return "That proves little, since power failures need access to /dev/fuse. Try --cluster sim, or add --disk host to pass without them."
 	}
 	if slices.Equal(untried, []string{Failover}) {
-		if why := s.Replication.WhyNoFailover(); why != "" {
-			return "That proves little, since there was no failover. " + why + " If the store needs longer, raise `recovery` in its system file."
-		}
-		return "That proves little, since no run had a failover and a verdict; run longer."
+		return "That proves little, since " + s.whyNoFailover()
 	}
 	switch untried = slices.DeleteFunc(untried, func(name string) bool { return name == Failover }); {
 	case slices.ContainsFunc(untried, func(name string) bool { _, isFault := s.Faults[name]; return !isFault }):
@@ -128,6 +127,18 @@ func (s *Soak) whyUntried() string {
 		return fmt.Sprintf("That proves little, since no run had a %s fault and a verdict; run longer.", strings.Join(untried, " or "))
 	}
 	return fmt.Sprintf("That proves little, since no %s fault took effect; the runs' reports say why.", strings.Join(untried, " or "))
+}
+
+// whyNoFailover completes a sentence on why no run has shown a failover, and adds advice.
+func (s *Soak) whyNoFailover() string {
+	switch r := s.Replication; {
+	case time.Duration(r.Unreplaced) >= replication.Patience:
+		return fmt.Sprintf("there was no failover: no other node took over from a lost one within %s. %s",
+			time.Duration(r.Unreplaced).Truncate(time.Second), replication.NoFailoverAdvice)
+	case !r.HasLeader && r.Writers != replication.OneWriter:
+		return "no run with a verdict has shown that writes continue without each node in turn; run longer, or give the store a `view` that names its leader."
+	}
+	return "no run had a failover and a verdict; run longer."
 }
 
 // verdict returns the soak's verdict, which known findings do not change, and its reason.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/history/replication"
 	"rift/internal/search/ledger"
@@ -22,11 +23,24 @@ const (
 // needsAbsence reports whether runs have ended without a sign of the failover that is required.
 func (s *Subject) needsAbsence() bool {
 	r := s.record
-	return s.hasAbsence && ledger.Lacks(r, ledger.Failover) && !r.Replication.FailedOver() && r.Replication.Failover == 0 &&
-		!r.Replication.LacksFailover() && r.Counts.Valid+r.Counts.Invalid+r.Counts.Unknown > 0 && r.Turns[absenceSource] < absenceAttempts &&
+	measured := r.Replication.HasLeader && r.Replication.Failover > 0 // a short run can repeat that
+	return s.hasAbsence && ledger.Lacks(r, ledger.Failover) && !measured && r.Counts.Valid+r.Counts.Invalid+r.Counts.Unknown > 0 && r.Turns[absenceSource] < absenceAttempts &&
 		!slices.ContainsFunc(r.Runs, func(r ledger.Run) bool {
-			return r.Source == absenceSource && (!r.Ended() || ledger.Checked(r))
+			return r.Source == absenceSource && (!r.Ended() || hasProbed(r))
 		})
+}
+
+// hasProbed reports whether a run is a long absence that has shown how the store reacts. If nothing
+// took over, the run has no verdict.
+func hasProbed(r ledger.Run) bool {
+	return r.Source == absenceSource && (ledger.Checked(r) || time.Duration(r.Replication.Unreplaced) >= replication.Patience)
+}
+
+// showsFailover reports whether a run meets the soak's need for a failover. Writes may continue at
+// once in a cluster that reacts much later, so that is enough only if it is [Subject.conclusive].
+func (s *Subject) showsFailover(entry *ledger.Run, exercised verdict.Exercised) bool {
+	all := s.record.Replication.Plus(entry.Replication)
+	return exercised.Has(verdict.Feature{Kind: verdict.Failover}) && (all.FailedOver() || entry.Source == absenceSource) || all.NeedsNoLeader()
 }
 
 // longAbsence returns the source of that run, if it is due.
@@ -61,7 +75,7 @@ func (s Series) absence(n int, others []string) (Run, error) {
 // conclusive returns what a run has shown about the cluster. Signs that it has no failover count
 // only from the long absence on, if the soak can have that.
 func (s *Subject) conclusive(entry *ledger.Run, seen replication.Summary) replication.Summary {
-	probed := slices.ContainsFunc(s.record.Runs, func(r ledger.Run) bool { return r.Source == absenceSource && ledger.Checked(r) })
+	probed := slices.ContainsFunc(s.record.Runs, hasProbed)
 	if s.hasAbsence && !probed && entry.Source != absenceSource {
 		s.doubtsFailover = s.doubtsFailover || seen.Leaderless || time.Duration(seen.Unreplaced) >= replication.Patience
 		seen.Leaderless, seen.Unreplaced = false, 0

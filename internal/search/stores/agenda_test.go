@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/harness/need"
 	"rift/internal/base/lists"
@@ -95,7 +97,7 @@ func TestOnlyALongAbsenceShowsThatAStoreHasNoFailover(t *testing.T) {
 	for _, sign := range []replication.Profile{{Leaderless: true}, {Unreplaced: history.Duration(replication.Patience)}} {
 		s, seen := begun(t, simulatedFile(t, replicated), t.TempDir()), replication.Summary{Profile: sign}
 		s.record.Required, s.record.Counts.Valid = []string{ledger.Failover}, 1
-		if s.conclusive(new(ledger.Run), seen).LacksFailover() {
+		if s.conclusive(new(ledger.Run), seen) == seen {
 			t.Errorf("%+v is enough", sign)
 		}
 		from, ok := lists.Find(s.Sources(), func(from soak.Source) bool { return from.Urgent })
@@ -103,8 +105,37 @@ func TestOnlyALongAbsenceShowsThatAStoreHasNoFailover(t *testing.T) {
 			t.Fatalf("no run follows %+v", sign)
 		}
 		run, err := from.Next(2)
-		if err != nil || !slices.Equal(run.Faults, []string{"partition", "kill"}) || !s.conclusive(new(run.Entry(2)), seen).LacksFailover() {
+		if err != nil || !slices.Equal(run.Faults, []string{"partition", "kill"}) || s.conclusive(new(run.Entry(2)), seen) != seen {
 			t.Errorf("the next run is %s with %v: %v", run.Source, run.Faults, err)
+		}
+	}
+}
+
+func TestOnlyACountedFailoverMeetsTheRequirement(t *testing.T) {
+	s := begun(t, simulatedFile(t, replicated), t.TempDir())
+	stalled := &ledger.Run{Replication: replication.Summary{Events: replication.Events{Failovers: 1}}}
+	unreplaced := &ledger.Run{Source: absenceSource, Replication: replication.Summary{Profile: replication.Profile{Unreplaced: history.Duration(time.Hour)}}}
+	failover := verdict.Feature{Kind: verdict.Failover}
+	if s.showsFailover(stalled, nil) || s.showsFailover(unreplaced, verdict.Exercised{failover: {Tried: 1}}) {
+		t.Error("a run meets it although no node has taken over")
+	}
+	if !s.showsFailover(stalled, verdict.Exercised{failover: {Tried: 1, Worked: 1}}) {
+		t.Error("a failover does not meet it")
+	}
+	s.record.Required, s.record.Counts.Valid, s.record.Replication = []string{ledger.Failover}, runsForFailover, stalled.Replication
+	if s.longAbsence().Next == nil {
+		t.Error("a stall of writes has kept the soak from taking each node away")
+	}
+}
+
+func TestTheDesignSaysWhetherASoakNeedsAFailover(t *testing.T) {
+	const file = "program: /bin/true\nport: 80\nrecovery: 5s\nhttp:\n  read: GET /$KEY\n  write: PUT /$KEY/$VALUE\n"
+	for lines, want := range map[string]bool{
+		"": true, "failover: false": false, "witnesses: n3": false,
+		"witnesses: n3\nmajority-serves: true": true, "  view: {get: /status, value: .leader}\nwitnesses: n3": true,
+	} {
+		if got := simulatedFile(t, file+lines+"\n").FailsOver(); got != want {
+			t.Errorf("with %q: got %t", lines, got)
 		}
 	}
 }

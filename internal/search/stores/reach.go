@@ -51,7 +51,7 @@ func (s *Subject) Examine(made trial.Outcome) func(*ledger.Run) {
 			entry.Discovered = len(r.Behaviours) - known
 			s.addReach(entry, run)
 		}
-		if entry.Replication = s.conclusive(entry, cluster.Summary); cluster.FailedOver() || r.Replication.Plus(entry.Replication).LacksFailover() {
+		if entry.Replication = s.conclusive(entry, cluster.Summary); s.showsFailover(entry, made.Report.Exercised()) {
 			entry.Showed = append(entry.Showed, ledger.Failover)
 		}
 		if entry.Showed = append(entry.Showed, ledger.Requirement(*entry)); !entry.Simulated {

@@ -56,7 +56,7 @@ func (s summary) reach() []string {
 // cluster says what the faults did to a replicated store, and how it behaves.
 func (s summary) cluster() (lines []string) {
 	r := s.Replication
-	if r.Elects { // the others never wait for a follower
+	if r.HasLeader && r.FailedOver() { // the others never wait for a follower
 		r.Evictions, r.Eviction = 0, 0
 	}
 	if r.Deposed > 0 && r.Writers == replication.AllWriters { // they only forward them

@@ -91,8 +91,8 @@ func (s summary) tested() (all []statement) {
 	all = append(all, s.changed()...)
 	add(essential, "Rift's S3 service refused these requests as unsupported, so the code behind them was not tested: %s.", s.Unsupported...)
 	add(essential, "Planned, but never took effect: %s.", ledger.Ineffective(s.Soak)...)
-	if s.Replication.LacksFailover() && slices.Contains(s.Required, ledger.Failover) {
-		add(important, "%s", s.Replication.WhyNoFailover())
+	if why := s.Replication.WhyNeedsNoFailover(); why != "" && slices.Contains(s.Required, ledger.Failover) {
+		add(important, "%s", why)
 	}
 	add(important, "Left out: %s", strings.Join(s.LeftOut, " "))
 	if s.Command != nil && len(s.Command.Untested) > 0 {

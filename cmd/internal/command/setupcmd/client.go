@@ -222,7 +222,7 @@ func (a app) useCluster(ctx context.Context, spec harness.Spec, o clientFlags) e
 			return cmp.Or(lists.Map(running, func(n harness.Node) string { return c.Exited(ctx, n.Name) })...)
 		}
 		for _, n := range c.All() {
-			if n.Role == f.Clients || len(f.Roles) == 1 {
+			if (n.Role == f.Clients || len(f.Roles) == 1) && !spec.Test.IsWitness(n.Name) {
 				s.Nodes = append(s.Nodes, clientcheck.Node{Node: n, System: spec.System})
 			}
 		}

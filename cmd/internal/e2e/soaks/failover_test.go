@@ -85,16 +85,21 @@ func TestASoakIsValidOnlyAfterAFailover(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	for _, c := range []struct {
-		name, set string
-		view      bool
-		exit      int
-		says      string
+		name, set, lines string
+		view             bool
+		exit             int
+		says             string
 	}{
-		{"a correct store", "mode=waits", false, e2e.ExitValid, "1 failover"},
-		{"a store that elects, but too late", "after=600", true, e2e.ExitUnknown, "there was no failover"},
-		{"a store without failovers", "after=600", false, e2e.ExitValid, "No node took over from a lost one within 1m3"},
+		{"a correct store", "mode=waits", "", false, e2e.ExitValid, "1 failover"},
+		{"a store that elects, but too late", "after=600", "", true, e2e.ExitUnknown, "`failover: false`"},
+		{"a store without failovers", "after=600", "", false, e2e.ExitUnknown, "`failover: false`"},
+		{"a fixed primary", "after=600", "failover: false\n", false, e2e.ExitValid, "1 of 1 run"},
+		{"a store with a witness", "mode=waits", "witnesses: [n3]\n", true, e2e.ExitValid, "1 failover"},
 	} {
 		file := standbyStore(t, c.view)
+		if err := os.WriteFile(file, []byte(e2e.Read(t, file)+c.lines), 0o644); err != nil {
+			t.Fatal(err)
+		}
 		out, exit, _ := soaked(t, []string{
 			"soak", file, "--cluster", "sim", "--set", c.set, "--nemesis", "partition", "-w", "durability", "--run-time", "4s", "--runs", "1",
 			"--seed", "1", "--store", t.TempDir(), "--name", "night",

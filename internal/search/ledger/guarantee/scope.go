@@ -25,8 +25,8 @@ type Scope struct {
 	// It leaves out those in Unhit, for which the store has given no occasion.
 	Hits  map[string]bool `json:"hits,omitempty"`
 	Unhit []string        `json:"unhit,omitempty"`
-	// FailsOver means that the store and the faults allow a failover, and KeepsQuorum that no fault
-	// may hit all nodes.
+	// FailsOver means that the design and the faults call for a failover, and KeepsQuorum that no
+	// fault may hit all nodes.
 	FailsOver   bool `json:"fails_over,omitempty"`
 	KeepsQuorum bool `json:"keeps_quorum,omitempty"`
 	// HasObjects means that the store uses the S3 service, and Stateless that it writes no files.

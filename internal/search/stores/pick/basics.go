@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"rift/harness"
 	"rift/internal/base/lists"
 	"rift/internal/search/trial/runspec"
 	"rift/nemesis"
@@ -27,11 +28,13 @@ func (s Series) Kinds() (kinds []string) {
 	return kinds
 }
 
-// FailsOver reports whether the store and the faults of the series allow a failover. Two nodes need
-// not, since one of them is no majority.
+// FailsOver reports whether the store's design and the faults of the series call for a failover.
+// Two nodes need none, since one of them is no majority.
 func (s Series) FailsOver() bool {
 	o, candidates := s.candidates()
-	return s.isReplicated() && o.Nodes > nemesis.SmallCluster && choice{candidates: candidates}.takeover() != ""
+	l, asked := s.System.(interface{ TellsLeader() bool })
+	owed := harness.TraitsOf(s.System).Design.OwesFailover(!asked || l.TellsLeader())
+	return owed && s.isReplicated() && o.Nodes > nemesis.SmallCluster && choice{candidates: candidates}.takeover() != ""
 }
 
 // Only returns a series of short runs that have just some of its kinds of fault. With failover,

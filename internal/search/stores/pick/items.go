@@ -101,7 +101,8 @@ type lister struct {
 
 // waitsInVain reports whether nothing replaces a node that the store needs.
 func (s Series) waitsInVain() bool {
-	return s.Learned.Takeover() == 0 && !s.Learned.FailedOver() && time.Duration(s.Learned.Unreplaced) >= replication.Patience
+	return harness.TraitsOf(s.System).Design.FixedPrimary ||
+		s.Learned.Takeover() == 0 && !s.Learned.FailedOver() && time.Duration(s.Learned.Unreplaced) >= replication.Patience
 }
 
 // scenarios returns an item for each of some styles that fits.

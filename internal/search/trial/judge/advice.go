@@ -18,7 +18,7 @@ import (
 
 // causes lists the checkers whose unknown verdict probably explains those of the others, most
 // likely first. For example, a cluster that does not recover also fails its final reads.
-var causes = []string{"recovery", "node-logs", "final-reads"}
+var causes = []string{"recovery", "node-logs", "final-reads", "failover"}
 
 // explainUnknown sets the reason of an unknown report to its most likely cause, followed by the
 // most likely fix.
@@ -70,6 +70,8 @@ func defaultAdvice(r *history.Run, name string) string {
 	switch {
 	case !slices.ContainsFunc(r.Phases, func(p history.Phase) bool { return p.Name == history.FinalPhase }):
 		return "Run the test again and let it finish."
+	case name == "convergence" && witnessAdvice(r) != "":
+		return witnessAdvice(r)
 	case name == "convergence" || name == "invariants" || name == "assertions":
 		return "Read the node logs, and run the test again with fewer fault kinds in --nemesis."
 	case counts[history.OK] == 0:

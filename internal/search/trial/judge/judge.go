@@ -101,8 +101,8 @@ func checkStore(ctx context.Context, r *history.Run, w workloads.Workload, notes
 				strings.Join(never, "; ")))
 		}
 	}
-	report := checker.NewReport(append(results, checkPlan(r)...), append(notes, r.Problems...))
-	report.Suspicions = observed.Suspicions
+	report := checker.NewReport(append(withFailovers(r, results), checkPlan(r)...), append(notes, r.Problems...))
+	report.Suspicions = append(observed.Suspicions, majoritySuspicions(ctx, r, h)...)
 	explainUnknown(r, &report)
 	addSweepExtent(r, &report)
 	return addServiceLimits(r, report), rejected
@@ -120,7 +120,7 @@ func checkersOf(r *history.Run, invariants checker.Checker) []checker.Named {
 			Plan: r.Plan, Evidence: r.Evidence, Phases: r.Phases, Within: within,
 		}})
 	}
-	if c := checker.MajorityOf(r); c != nil {
+	if c := checker.MajorityOf(r); c != nil && r.Test.Design.Quorum == history.AnyMajority {
 		all = append(all, checker.Named{Name: "liveness", Checker: c})
 	}
 	if slices.ContainsFunc(r.Phases, func(p history.Phase) bool { return p.Recovery != nil }) {

@@ -97,7 +97,7 @@ func New(o Options) (Spec, error) {
 		return s, usage.Errorf("invalid --nodes %d: must be at most %d for %s: %s", o.Nodes, t.MaxNodes, s.System.Name(), t.MaxNodesReason)
 	}
 	if c, ok := s.System.(*custom.System); ok && o.Nodes < c.LeastNodes() {
-		return s, usage.Errorf("invalid --nodes %d: must be at least %d for %s, which has several roles", o.Nodes, c.LeastNodes(), o.System)
+		return s, usage.Errorf("invalid --nodes %d: must be at least %d for %s, which has several kinds of node", o.Nodes, c.LeastNodes(), o.System)
 	}
 	o.Name = cmp.Or(o.Name, s.Workload.Name)
 	if err := checkName(o.Name); err != nil {
@@ -178,6 +178,7 @@ func (o Options) setGuarantees(s *Spec) error {
 	s.Test.Model = modelarg.Select(s.Workload, file.Model, o.Model)
 	s.Test.Pace = cmp.Or(o.Pace, history.Pace(file.Pace), history.AutoPace)
 	s.Test.Checks, s.Test.Exempt = file.CheckSpecs(s.Workload.Name), file.Spared()
+	s.Test.Design = harness.TraitsOf(s.System).Design
 	s.Test.Dependencies, s.Test.ObjectStore = file.Dependencies, file.ObjectStore()
 	s.Test.Guarantees, s.Test.Feature = s.Workload.Guarantees(), s.Workload.Uses()
 	s.Test.Reads = slices.Concat(s.Workload.Reads, file.Reads(s.Workload.Name))

@@ -75,4 +75,5 @@ members:
   env: {ETCD_INITIAL_CLUSTER_STATE: existing}
 stops: ["^panic: failed to (save|write|sync|create|rename|release|purge|remove|open|close) "] # when its disk fails
 recovery: 20s
+majority-serves: true
 durable: true

@@ -24,4 +24,5 @@ promises: snapshot-isolation
 options:
   synchronous-commit: {default: "on", allowed: ["on", remote_apply], doc: whether a commit waits until the standby has stored it or applied it}
 stop: SIGINT
+failover: false
 op-timeout: 3s

@@ -15,4 +15,5 @@ options:
   reads: {default: log, allowed: [log, lease, verify], doc: "the server's flag -reads"}
 durable: true
 recovery: 20s
+majority-serves: true
 stops: ["^panic: failed to save current term"]

@@ -8,4 +8,5 @@ http:
   write: {put: /$KEY, body: $VALUE, follow: true}
 options:
   timeout: {default: "5", doc: "replication_synchro_timeout: after how many seconds a write without a quorum is rolled back"}
+failover: false
 op-timeout: 3s

@@ -26,4 +26,5 @@ members:
   run: [-id, $NAME, -ip, $IP, -dir, $DATA, -snapshot-threshold, $SNAPSHOT_THRESHOLD, -trailing-logs, $TRAILING_LOGS, -segment-kb, $SEGMENT_KB]
 durable: true
 recovery: 20s
+majority-serves: true
 stops: ["^panic: failed to save current term"]

@@ -15,6 +15,7 @@ http:
   view:   {get: /status, value: .leader, term: .term, revision: .applied, hash: .hash}
 durable: true
 recovery: 15s
+majority-serves: true
 options:
   bug: {default: none, doc: the planted mistake to switch on}
   heartbeat: {default: "75", vary: 50..100, doc: "the primary's heartbeat interval, in milliseconds"}
