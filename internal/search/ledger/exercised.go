@@ -7,6 +7,7 @@ import (
 	"rift/checker/verdict"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/lists"
+	"rift/internal/history/replication"
 	"rift/internal/search/ledger/tally"
 )
 
@@ -68,13 +69,16 @@ func (s *Soak) whyUnexercised() string {
 	if len(never) == 0 {
 		return ""
 	}
+	if never[0].Kind == verdict.Failover {
+		return s.describeMissing(never[0]) + " " + replication.NoFailoverAdvice
+	}
 	return "Part of the test never worked. " + s.describeMissing(never[0])
 }
 
 // describeMissing says that a feature never worked, and where the user can see that.
 func (s *Soak) describeMissing(f verdict.Feature) string {
 	switch r := FirstToTry(s, f); {
-	case r.Outcome == OutcomeUnknown && len(r.Exercised.NeverWorked()) == 1 && len(r.Misbehaviour) == 0 && f.Kind != verdict.Function:
+	case r.Outcome == OutcomeUnknown && len(r.Exercised.NeverWorked()) == 1 && len(r.Misbehaviour) == 0 && f.Kind != verdict.Function && f.Kind != verdict.Failover:
 		return fmt.Sprintf("In run %d: %s", r.Number, sentence(r.Reason)) // it has advice
 	case r.Number > 0:
 		return fmt.Sprintf("%s See run %d.", f.Missing(), r.Number)

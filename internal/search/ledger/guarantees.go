@@ -75,7 +75,7 @@ func (s *Soak) sumGuarantees() {
 		}
 	}
 	slices.SortStableFunc(s.Failures, func(a, b Group) int { return guarantee.CompareHarm(a.worst, b.worst) })
-	t := guarantee.Table{Scope: s.Scope, Cases: Cases(s), Cluster: s.Replication, Effective: s.Faults, Enumeration: s.Enumeration}
+	t := guarantee.Table{Scope: s.Scope, Cases: Cases(s), Cluster: s.Replication, Exercised: s.Exercised, Effective: s.Faults, Enumeration: s.Enumeration}
 	t.LacksParts = s.Flags["part"] != "" || LacksParts(s)
 	if t.Evidence.Add(s.Omitted.Evidence); s.Command != nil { // it has passed its check before the first run
 		t.States = s.Command.Checklists

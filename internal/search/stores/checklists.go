@@ -55,6 +55,11 @@ func (t target) rank() int {
 	return 1
 }
 
+// unaimed lists the tests that other sources of runs do, or that no run of the soak can do.
+var unaimed = []guarantee.Test{
+	guarantee.Milder, guarantee.FindPoints, guarantee.Point, guarantee.OtherParts, guarantee.Hit, guarantee.Working, guarantee.OtherWrite,
+}
+
 // targets returns the items that short runs can do, those with the fewest attempts first. The parts
 // of a soak divide the cells. Each turns to the others' cells only when its own need no more runs.
 func (s *Subject) targets(opening bool) (all []target) {
@@ -64,7 +69,7 @@ func (s *Subject) targets(opening bool) (all []target) {
 			all = append(all, target{c, guarantee.Item{Test: weakerModel}, others}) // no opening run does that
 		}
 		for _, item := range c.Checklist.Missing {
-			if c.Open() && !opening && !slices.Contains([]guarantee.Test{guarantee.Milder, guarantee.FindPoints, guarantee.Point, guarantee.OtherParts, guarantee.Hit}, item.Test) {
+			if c.Open() && !opening && !slices.Contains(unaimed, item.Test) {
 				all = append(all, target{c, item, others})
 			}
 		}

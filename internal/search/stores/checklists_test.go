@@ -71,6 +71,17 @@ func TestEachDeclaredWriteFunctionIsRequiredOrNamed(t *testing.T) {
 	}
 }
 
+func TestAWorkloadThatIsLeftOutLeavesItsCellsUnfinished(t *testing.T) {
+	for line, want := range map[string]bool{"": false, ", delete: DELETE /$KEY": true} {
+		series := simulatedFile(t, "program: /bin/true\nport: 80\nnodes: 1\nhttp: {read: GET /$KEY, write: PUT /$KEY/$VALUE"+line+"}\n")
+		series.Workloads, series.Options.Fixed.Workload = []string{"durability"}, true
+		record := begun(t, series, t.TempDir()).record
+		if record.Sum(); guarantee.Find(record.Guarantees, guarantee.Durability, faultclass.Power).Checklist.Lacks(guarantee.OtherWrite) != want {
+			t.Errorf("with %q, it is not %t that the cell lacks a function", line, want)
+		}
+	}
+}
+
 func TestAHitCountsOnlyAtItsEventInARunWithAVerdict(t *testing.T) {
 	const name = "kills during recovery"
 	atEvent, anyway := history.Evidence{Proven: true, Event: new(history.Event)}, history.Evidence{Proven: true}

@@ -36,11 +36,18 @@ func (s *Subject) scope(kinds []string) *guarantee.Scope {
 		}
 	}
 	scope.Unchecked = workloads.WritesOf(functions)
-	for _, name := range s.series.Workloads {
+	declared := func(name string) guarantee.Workload {
 		w, _ := runspec.FindWorkload(name) // the series is prepared
 		writes := lists.Filter(w.Writes, func(f string) bool { return lastwrite.IsCheckable(f, functions) })
-		scope.Uses = append(scope.Uses, guarantee.Workload{Name: name, Feature: w.Uses(), Tests: guarantee.Names(w.Guarantees()), Writes: writes})
-		scope.Unchecked = slices.DeleteFunc(scope.Unchecked, func(f string) bool { return slices.Contains(writes, f) })
+		return guarantee.Workload{Name: name, Feature: w.Uses(), Tests: guarantee.Names(w.Guarantees()), Writes: writes}
+	}
+	scope.Uses = lists.Map(s.series.Workloads, declared)
+	for _, w := range scope.Uses {
+		scope.Unchecked = slices.DeleteFunc(scope.Unchecked, func(f string) bool { return slices.Contains(w.Writes, f) })
+	}
+	if scope.NamedWorkloads {
+		unchosen := slices.DeleteFunc(runspec.WorkloadsOf(system), func(name string) bool { return slices.Contains(s.series.Workloads, name) })
+		scope.LeftOut = lists.Map(unchosen, declared)
 	}
 	soak.AddKinds(scope, kinds)
 	return scope

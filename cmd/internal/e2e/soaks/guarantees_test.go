@@ -86,6 +86,9 @@ func TestRenamedCopiesGiveTheSameTable(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
 	file := e2e.CrashStore(t, "header", "none") // a simple engine, to keep both soaks short
+	if err := os.WriteFile(file, []byte(strings.Replace(e2e.Read(t, file), ", delete: DELETE /$KEY", "", 1)), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	program := filepath.Join(t.TempDir(), "rift")
 	build := slices.Concat([]string{"build", "-ldflags=-s", "-o", program}, built.GoFlags(t), []string{"./testdata/copies"})
 	if out, err := exec.CommandContext(t.Context(), "go", build...).CombinedOutput(); err != nil {

@@ -28,6 +28,8 @@ const (
 	Absence      Test = "absence"       // a partition for [replication.Patience]
 	Request      Test = "request"       // a failure of a kind of request to the S3 service
 	RequestCrash Test = "request-crash" // the same, just before a crash
+	Working      Test = "working"       // a feature that has never worked, as [verdict.Feature] names it
+	OtherWrite   Test = "other-write"   // a write function that --workloads has left out
 	Snapshot     Test = "snapshot"
 	Together     Test = "together"          // a class, in a run with others
 	Hit          Test = "hit"               // see [Scope]
@@ -80,6 +82,10 @@ func (i Item) String() string {
 		return "a " + i.Of + " until a failover"
 	case Absence:
 		return "a long partition"
+	case Working:
+		return "a working " + i.Of
+	case OtherWrite:
+		return "a workload with " + i.Of
 	case Snapshot:
 		return "a snapshot transfer"
 	case Together:
@@ -143,7 +149,8 @@ func (t Table) checklist(c Cell, milder []Cell) (l Checklist) {
 	if !t.Scope.survivesKills() || !showsInRecovery(c.Guarantee) {
 		due = lists.Filter(due, func(i Item) bool { return i.Test != RequestCrash })
 	}
-	for _, i := range slices.Concat(t.events(c), t.features(c), due) {
+	events := t.events(c)
+	for _, i := range slices.Concat(t.Scope.leftOut(c), t.unexercised(c, events), events, t.features(c), due) {
 		l.add(i, slices.Contains(done, i))
 	}
 	for _, k := range t.kindsOf(c.Faults) {

@@ -56,6 +56,7 @@ type Doubt struct {
 type Evidence struct {
 	Tallies []Tally `json:"tallies,omitempty"`
 	Doubts  []Doubt `json:"doubts,omitempty"` // the first one for each cell
+	Needs   []Need  `json:"needs,omitempty"`
 	// Ineffective counts the runs in which a kind of fault found nothing to affect.
 	Ineffective map[string]int `json:"ineffective,omitempty"`
 }
@@ -72,6 +73,7 @@ func (e *Evidence) Add(other Evidence) {
 		own.Done, own.Due = union(own.Done, t.Done), union(own.Due, t.Due)
 		own.merge(t.Downtime)
 	}
+	e.Needs = union(e.Needs, other.Needs)
 	for kind, runs := range other.Ineffective {
 		if e.Ineffective == nil {
 			e.Ineffective = make(map[string]int)

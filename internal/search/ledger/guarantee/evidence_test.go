@@ -59,12 +59,15 @@ func tableOf(samples ...*sample) Table {
 		{Name: "bit-flip", Class: "damage"},
 	}}}
 	t.Cluster.HasLeader = true
+	t.Exercised.Try(verdict.Feature{Kind: verdict.Failover}, true)
 	t.Scope.Kinds = lists.Map(t.Scope.Faults, func(k Kind) string { return k.Name })
 	for name, test := range declared {
 		t.Scope.Uses = append(t.Scope.Uses, Workload{Name: name, Feature: test.Feature, Tests: Names(test.Guarantees)})
 	}
 	for _, s := range samples {
-		t.Evidence.Add(Observe(&s.run, verdict.NewReport(s.results, nil), s.cluster))
+		report := verdict.NewReport(s.results, nil)
+		t.Evidence.Add(Observe(&s.run, report, s.cluster))
+		t.Exercised.Add(report.Exercised())
 	}
 	return t
 }

@@ -23,7 +23,7 @@ import (
 func Observe(run *history.Run, report verdict.Report, cluster replication.Outcome, writes ...string) Evidence {
 	faults := injection.Effective(run.Evidence)
 	proven := lists.Filter(faults, func(f history.Evidence) bool { return f.Proven })
-	e := Evidence{Doubts: doubts(run, report, cluster.FinalDifference), Ineffective: ineffective(run, proven)}
+	e := Evidence{Doubts: doubts(run, report, cluster.FinalDifference), Needs: needsOf(run.Test, report), Ineffective: ineffective(run, proven)}
 	if report.Verdict == verdict.Unknown || slices.ContainsFunc(report.Results, func(r verdict.Result) bool { return isMeta(r) && r.Verdict != verdict.Valid }) {
 		return e
 	}

@@ -21,6 +21,8 @@ type Scope struct {
 	Uses   []Workload `json:"uses,omitempty"`
 	// Unchecked lists the client's write functions whose loss none of those workloads notices.
 	Unchecked []string `json:"unchecked,omitempty"`
+	// LeftOut has the workloads that the client supports, but the user has not chosen.
+	LeftOut []Workload `json:"left_out,omitempty"`
 	// Hits records whether each item of the search that hits some work of the store has been done.
 	// It leaves out those in Unhit, for which the store has given no occasion.
 	Hits  map[string]bool `json:"hits,omitempty"`

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"rift/checker/txn"
+	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/lists"
@@ -75,7 +76,8 @@ type Table struct {
 
 	// What the store was seen to do decides its checklists.
 	Cluster     replication.Summary
-	Effective   map[string]bool // the kinds of fault that have taken effect
+	Exercised   verdict.Exercised // by all runs
+	Effective   map[string]bool   // the kinds of fault that have taken effect
 	Enumeration crashstate.Enumeration
 	LacksParts  bool // the soak is one of several parts, or was merged from only some
 	// States has the checklists of a command, whose items are its crash states.
@@ -249,6 +251,8 @@ func (t Table) shortfall(c Cell) obstacle {
 		return slices.ContainsFunc(t.Scope.Faults, func(k Kind) bool { return slices.Contains(k.Effects, effect) })
 	}
 	switch {
+	case lacks(OtherWrite):
+		return obstacle{"The checklist needs each write function of the client.", "Leave out --workloads to run all that the client supports."}
 	case (lacks(Crash) || lacks(CrashDuring)) && !offered(history.EffectKill):
 		return obstacle{"The checklist needs a crash.", "Add kill to --nemesis."}
 	case lacks(Partition) && !offered(history.EffectCut):

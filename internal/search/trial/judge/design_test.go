@@ -77,8 +77,11 @@ func TestARunCountsItsFailovers(t *testing.T) {
 	} {
 		report := check(t, c.run)
 		got := report.Exercised()[verdict.Feature{Kind: verdict.Failover}]
-		if got != c.want || strings.Contains(report.Reason, "`failover: false`") != (got.Tried > got.Worked) {
-			t.Errorf("%s: got %+v: %s", name, got, report.Reason)
+		_, advised := lists.Find(report.Results, func(r checker.Result) bool {
+			return r.Verdict == checker.Unknown && strings.Contains(r.Advice, "`failover: false`")
+		})
+		if got != c.want || advised != (got.Tried > got.Worked) {
+			t.Errorf("%s: got %+v in %+v", name, got, report.Results)
 		}
 	}
 }
