@@ -114,6 +114,7 @@ func TestOnlyHashesShowThatReplicasAgree(t *testing.T) {
 		})
 		r := checker.Convergence{Views: views, Phases: []history.Phase{{Name: history.FinalPhase}}}.Check(t.Context(), nil)
 		s.results = append(s.results, r)
+		s.results[1].Exercised.Count(verdict.Feature{Kind: verdict.Field, Name: string(history.HashField)}, verdict.Tries{Tried: runs, Worked: runs})
 		if c := Find(cellsOf(s), Replicas, faultclass.Crashes); r.Verdict != verdict.Valid || c.Runs != runs {
 			t.Errorf("with the hash %q: %s\ngot %+v, want %d runs", hash, r.Summary, c, runs)
 		}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"rift/checker"
 	"rift/checker/txn"
 	"rift/checker/verdict"
 	"rift/harness/history"
@@ -171,10 +170,12 @@ func isMeta(r verdict.Result) bool {
 	return r.Checker == "evidence" || r.Checker == "stats" || r.Checker == "final-reads"
 }
 
-// comparedHashes reports whether a checker has compared the nodes' own copies of the data. Equal
-// reads prove nothing about those, since a node may forward its reads to another.
-func comparedHashes(r verdict.Result) bool {
-	return r.Counts["revisions_compared"]+r.Counts[checker.CountChecked+"same-state-at-same-index"] > 0
+// comparedHashes reports whether a run has compared the nodes' own copies of the data. Equal reads
+// prove nothing about those, since a node may forward its reads to another.
+func comparedHashes(e verdict.Exercised) bool {
+	checked := func(rule string) bool { return e.Has(verdict.Feature{Kind: verdict.Rule, Name: rule}) }
+	hashes := verdict.Feature{Kind: verdict.Field, Name: string(history.HashField)}
+	return checked("diverged") && e.Has(hashes) || checked("same-state-at-same-index")
 }
 
 // tallyOf returns the guarantees and the models that held in a run.
@@ -184,9 +185,6 @@ func tallyOf(test history.Test, report verdict.Report, finalDifference string) (
 	isolates := slices.Contains(test.Guarantees, history.Isolation)
 	for _, r := range report.Results {
 		if isMeta(r) || r.Checker == "availability" && r.Verdict == verdict.Valid { // it only measures
-			continue
-		}
-		if r.Category == verdict.Replicas && r.Verdict == verdict.Valid && !comparedHashes(r) {
 			continue
 		}
 		n := Name(r.Checks())
@@ -205,7 +203,7 @@ func tallyOf(test history.Test, report verdict.Report, finalDifference string) (
 			verdicts[n] = append(verdicts[n], verdicts[""]...)
 		}
 	}
-	if finalDifference != "" {
+	if finalDifference != "" || !comparedHashes(report.Exercised()) {
 		delete(verdicts, Replicas)
 	}
 	for n, all := range verdicts {
