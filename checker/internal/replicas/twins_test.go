@@ -10,6 +10,7 @@ import (
 
 	"rift/checker/verdict"
 	"rift/harness/history"
+	"rift/harness/need"
 )
 
 // A reporting says how a generated store reports what it does.
@@ -298,7 +299,7 @@ func (how reporting) provable() bool {
 // TestNoCorrectStoreIsConvicted generates correct stores, and varies how they report. It also plants
 // a double election in each.
 func TestNoCorrectStoreIsConvicted(t *testing.T) {
-	const seeds = 400
+	seeds := need.Rounds(500)
 	checked, suspicions, convicted := 0, 0, 0
 	for seed := range uint64(seeds) {
 		r := rand.New(rand.NewPCG(seed, 3))

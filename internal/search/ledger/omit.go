@@ -21,6 +21,8 @@ type Omitted struct {
 	// Checked counts those with a verdict by workload, and Failures their failures by finding ID.
 	Checked  map[string]int `json:"checked,omitempty"`
 	Failures map[string]int `json:"failures,omitempty"`
+	// Suspicions counts them by the [SuspicionGroup] that they belong to.
+	Suspicions map[string]int `json:"suspicions,omitempty"`
 
 	Replication replication.Summary `json:"replication,omitzero"`
 	Evidence    guarantee.Evidence  `json:"evidence,omitzero"`
@@ -55,7 +57,7 @@ func Omit(s *Soak, may func(Run) bool) (omitted []Run) {
 			results = append(results, fmt.Sprint(f.Symptom, f.IDs(), f.GoneWithout, f.Violates, f.Baseline.Origin, r.Unpromised))
 			needed = needed || len(f.IDs())+len(f.GoneWithout) == 0 && !r.Thinned // shrinking may yet explain it
 		}
-		if needed {
+		if results = append(results, suspicionKeys(r)...); needed || IsSuspicionExample(s, r) {
 			return false
 		}
 		for _, result := range results {
@@ -68,6 +70,9 @@ func Omit(s *Soak, may func(Run) bool) (omitted []Run) {
 		if delete(listed, r.Number); s.isCurrent(r) {
 			o.Evidence.Add(r.Evidence)
 			o.Exercised.Add(r.Exercised)
+			for _, key := range suspicionKeys(r) {
+				increase(&o.Suspicions, key, 1)
+			}
 		}
 		o.add(r)
 		omitted = append(omitted, r)
@@ -112,6 +117,9 @@ func AddPart(all, part *Soak) {
 	o.Counts = Counts{Valid: o.Counts.Valid + more.Counts.Valid, Invalid: o.Counts.Invalid + more.Counts.Invalid, Unknown: o.Counts.Unknown + more.Counts.Unknown}
 	for name, n := range more.Checked {
 		increase(&o.Checked, name, n)
+	}
+	for key, n := range more.Suspicions {
+		increase(&o.Suspicions, key, n)
 	}
 	for id, n := range more.Failures {
 		increase(&o.Failures, id, n)

@@ -86,6 +86,8 @@ type Soak struct {
 	Failures []Group `json:"failures"`
 	// Misbehaviour groups the runs without a verdict in which the store did something wrong.
 	Misbehaviour []Group `json:"misbehaviour,omitempty"`
+	// Suspicions groups those of the build's runs.
+	Suspicions []SuspicionGroup `json:"suspicions,omitempty"`
 	// Unproven groups the other runs that were inconclusive, or could not run, for the same reason.
 	Unproven []Group `json:"unproven"`
 	// Avoided lists the frequent failures because of which an earlier release skipped runs.
@@ -240,6 +242,8 @@ type Run struct {
 	Failures []finding.Failure `json:"failures,omitempty"`
 	// Misbehaviour has what the store did wrong, if the run has no verdict.
 	Misbehaviour []finding.Failure `json:"misbehaviour,omitempty"`
+	// Suspicions has those of its report.
+	Suspicions []verdict.Suspicion `json:"suspicions,omitempty"`
 	// Tried has the indexes of the failures that the soak has tried to shrink.
 	Tried []int `json:"tried,omitempty"`
 	// Repeated means that a simulated run ran twice. Difference says where the two differed, if so.

@@ -72,6 +72,7 @@ func (s *Soak) Sum() {
 		slices.SortStableFunc(groups, func(a, b Group) int { return cmp.Compare(len(b.Runs), len(a.Runs)) })
 	}
 	s.sumExercised()
+	s.sumSuspicions()
 	s.sumGuarantees()
 	s.sumEarlier()
 	if s.Verdict, s.Reason = s.verdict(s.numberEntries()); s.State == Running && s.Verdict == checker.Valid {

@@ -117,6 +117,7 @@ func (s *Soak) note(ctx context.Context, run *ledger.Run, made trial.Outcome, fa
 			}
 		}
 	}
+	run.Suspicions = report.Suspicions
 	if run.Exercised = nil; failed == nil && run.Outcome != ledger.OutcomeUnmade {
 		run.Exercised = report.Exercised()
 	}

@@ -27,7 +27,8 @@ func (s *Soak) limitSize() {
 	runs, kept, total := s.Record.Runs, 0, s.Record.Ledger
 	var thinning sync.WaitGroup
 	for i := len(runs) - 1; i >= 0; i-- {
-		if r := &runs[i]; r.Ended() && r.Outcome != ledger.OutcomeInvalid && len(r.Misbehaviour) == 0 && r.Dir != "" && !r.Thinned {
+		if r := &runs[i]; r.Ended() && r.Outcome != ledger.OutcomeInvalid && len(r.Misbehaviour) == 0 && r.Dir != "" && !r.Thinned &&
+			!ledger.IsSuspicionExample(s.Record, *r) {
 			if kept++; kept > s.Limits.Keep {
 				thinning.Go(func() { s.thin(r, "a soak keeps only its newest runs without a violation in full") })
 			}

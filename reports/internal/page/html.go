@@ -33,7 +33,7 @@ var scripts = []string{
 }
 
 var pageTemplate = sync.OnceValue(func() *template.Template {
-	return template.Must(template.New("page.tmpl").Funcs(template.FuncMap{
+	return template.Must(template.Must(template.New("page.tmpl").Parse(render.SuspicionsTemplate)).Funcs(template.FuncMap{
 		"seconds": prose.Seconds,
 		"grouped": plural.Thousands,
 		"counted": plural.Count,

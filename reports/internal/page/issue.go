@@ -38,6 +38,7 @@ func WriteIssue(w io.Writer, run *history.Run, rep checker.Report) error {
 	if rep.Verdict != checker.Invalid {
 		b.heading(1, storeText(run.Test)+": no violation was found")
 		b.text(rep.Reason)
+		b.WriteString(render.MarkdownSuspicions(p.Suspicions))
 		_, err := io.WriteString(w, b.String())
 		return err
 	}
@@ -45,6 +46,7 @@ func WriteIssue(w io.Writer, run *history.Run, rep checker.Report) error {
 	b.text("This was found by Rift, which runs a program under faults and delays, and checks the results. Times count from the start of the test.")
 	b.violation(p)
 	b.crashes(p)
+	b.WriteString(render.MarkdownSuspicions(p.Suspicions))
 	b.heading(2, "Steps")
 	until := run.Length()
 	if len(p.Data.Violations) > 0 && p.Data.Violations[0].From >= 0 {

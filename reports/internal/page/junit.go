@@ -42,7 +42,7 @@ func WriteJUnit(w io.Writer, run *history.Run, rep checker.Report) error {
 }
 
 func junitProperties(run *history.Run, rep checker.Report) []render.JUnitProperty {
-	list := render.JUnitProperties(rep.Verdict, rep.Reason, facts(run, rep))
+	list := append(render.JUnitProperties(rep.Verdict, rep.Reason, facts(run, rep)), render.JUnitSuspicions(suspicions(rep))...)
 	again := commands(run, rep.Verdict)
 	if len(again) > 0 {
 		list = append(list, render.JUnitProperty{Name: "commands", Value: "run them in the directory that contains this file"})

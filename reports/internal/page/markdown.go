@@ -54,6 +54,7 @@ func markdown(p Page) string {
 	if more := p.Found - mdAnomalies; more > 0 {
 		fmt.Fprintf(&b, "And %s.\n\n", plural.Count(more, "more violation"))
 	}
+	b.WriteString(render.MarkdownSuspicions(p.Suspicions))
 	checks := [][]string{{"checker", "verdict", "finding"}}
 	for _, r := range p.Results {
 		checks = append(checks, []string{r.Checker, prose.Mark(r.Verdict) + " " + r.Verdict.String(), r.Summary})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/checker"
+	"rift/checker/verdict"
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/lists"
@@ -28,24 +29,25 @@ import (
 // Page is the content of a run's report. Data is for the scripts that draw the timeline and the
 // plots; the templates render the rest.
 type Page struct {
-	Name      string // of the test
-	Store     string // the system under test, with its version
-	Verdict   checker.Verdict
-	Reason    string
-	Meaning   string // of the verdict
-	Facts     []render.Fact
-	Commands  []render.Command
-	Notes     []string
-	Failures  []failure
-	Anomalies []Violation   // the one in the reason comes first
-	Causes    []blame.Cause // groups of all violations
-	Found     int           // number of anomalies; the page may show only some
-	OfCommand bool          // a command has no operations to plot
-	Latencies []chart.Series
-	Leaders   []chart.Leadership
-	Clocks    []chart.ClockRange // empty if no clock was recorded
-	Skewed    bool               // whether any clock was skewed
-	Faults    []fault.Fault
+	Name       string // of the test
+	Store      string // the system under test, with its version
+	Verdict    checker.Verdict
+	Reason     string
+	Meaning    string // of the verdict
+	Facts      []render.Fact
+	Commands   []render.Command
+	Notes      []string
+	Suspicions []render.Suspicion
+	Failures   []failure
+	Anomalies  []Violation   // the one in the reason comes first
+	Causes     []blame.Cause // groups of all violations
+	Found      int           // number of anomalies; the page may show only some
+	OfCommand  bool          // a command has no operations to plot
+	Latencies  []chart.Series
+	Leaders    []chart.Leadership
+	Clocks     []chart.ClockRange // empty if no clock was recorded
+	Skewed     bool               // whether any clock was skewed
+	Faults     []fault.Fault
 	// Main is when the main phase began, or empty if unknown. Planned times count from there.
 	Main     string
 	Errors   errorOutcomes
@@ -97,7 +99,7 @@ func New(run *history.Run, rep checker.Report) Page {
 	p := Page{
 		Name: run.Test.Name, Store: storeText(run.Test),
 		Verdict: rep.Verdict, Reason: rep.Reason, Meaning: meaning(run.Test, rep),
-		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep), Failures: failed,
+		Facts: facts(run, rep), Commands: commands(run, rep.Verdict), Notes: notes(run, rep), Suspicions: suspicions(rep), Failures: failed,
 		Tallies: fault.Tallies(list), Coverage: fault.Cover(run, list), Errors: newErrorOutcomes(ops, run.Test.Reads...),
 		Events: fault.EventLines(list), Points: fault.Points(run.Points), Held: HeldThreads(run, rep),
 		Results: shorten(rep.Results), Plan: run.Plan, Phases: run.Phases, Outages: newOutages(run, rep.Verdict),
@@ -283,6 +285,10 @@ func (p *Page) nameRoles(t history.Test) {
 			name(&a.Rows[i].Node)
 		}
 	}
+}
+
+func suspicions(rep checker.Report) []render.Suspicion {
+	return lists.Map(rep.Suspicions, func(s verdict.Suspicion) render.Suspicion { return render.Suspicion{Suspicion: s} })
 }
 
 // clusterEvent is something that Kubernetes did to a node.

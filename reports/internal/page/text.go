@@ -32,6 +32,7 @@ func WriteSummary(w io.Writer, run *history.Run, rep checker.Report) error {
 		p.Verdict(r.Verdict, r.Reason)
 		p.Line("%s", r.Name)
 		p.Rows(r.timeline(p.Columns))
+		p.Suspicions(r.Suspicions)
 		p.commands(r.Commands[:min(len(r.Commands), 1)])
 		return p.Err
 	}
@@ -58,6 +59,7 @@ func WriteSummary(w io.Writer, run *history.Run, rep checker.Report) error {
 			p.Line("  %s", prose.Clip(line, width))
 		}
 	}
+	p.Suspicions(r.Suspicions)
 	p.Line("")
 	for _, c := range r.Results {
 		if c.Verdict == checker.Invalid {
@@ -129,6 +131,7 @@ func (p printer) report(r Page) {
 	for _, c := range r.Results {
 		p.Line("  %s %s: %s", p.Mark(c.Verdict), c.Checker, c.Summary)
 	}
+	p.Suspicions(r.Suspicions)
 	if len(r.Commands) > 0 {
 		p.Line("")
 		p.commands(r.Commands)

@@ -20,7 +20,7 @@ import (
 var assets embed.FS
 
 var pageTemplate = sync.OnceValue(func() *template.Template {
-	return template.Must(template.New("soak.tmpl").Funcs(template.FuncMap{
+	return template.Must(template.Must(template.New("soak.tmpl").Parse(render.SuspicionsTemplate)).Funcs(template.FuncMap{
 		"grouped":  plural.Thousands,
 		"minutes":  func(d history.Duration) string { return time.Duration(d).Round(time.Second).String() },
 		"join":     strings.Join,

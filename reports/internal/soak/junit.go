@@ -21,7 +21,7 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 	suite := render.JUnitSuite{
 		Name:       "rift." + s.Name,
 		Time:       render.JUnitTime(time.Duration(s.Worked)),
-		Properties: render.JUnitProperties(s.Verdict, s.Reason, s.facts()),
+		Properties: append(render.JUnitProperties(s.Verdict, s.Reason, s.facts()), render.JUnitSuspicions(s.Suspected(""))...),
 	}
 	unsettled := ledger.Unsettled(s.Soak)
 	unexcused, passes := ledger.UnexcusedRuns(s.Soak, s.Failures...), s.Gate() == checker.Valid

@@ -18,6 +18,7 @@ func WriteMarkdown(w io.Writer, soak *ledger.Soak) error {
 	for _, one := range o.Sections {
 		text += "### " + one.Head + "\n\n" + lists.Join(one.Cards, "", o.markdownCard)
 	}
+	text += render.MarkdownSuspicions(o.Suspected(""))
 	text += "### " + testedHeading + "\n\n" + render.MarkdownList(lists.Map(o.Tested, func(s statement) string { return s.Text }))
 	if o.Table.HasHeld() {
 		text += o.Table.markdown()

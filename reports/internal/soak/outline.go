@@ -75,7 +75,7 @@ func (o outline) Next() string {
 		return "Check why a workload had no verdict: the store may refuse some requests."
 	case ledger.Base(o.Soak) != "":
 		return "Nothing here stands in the way of the change."
-	case len(o.Failures)+len(o.Misbehaviour)+len(o.earlier(ledger.NotSeen)) == 0:
+	case len(o.Failures)+len(o.Misbehaviour)+len(o.Suspicions)+len(o.earlier(ledger.NotSeen)) == 0:
 		return "There is nothing to fix."
 	}
 	return ""

@@ -74,6 +74,7 @@ func (s *screen) write(w io.Writer) error {
 			}
 		}
 	}
+	s.add(essential, func(p *render.Printer) { p.Suspicions(s.Suspected(s.dir)) })
 	s.add(essential, func(p *render.Printer) { p.Heading(testedHeading) })
 	for _, one := range s.Tested {
 		s.line(one.rank, "  ", one.Text)
@@ -82,7 +83,7 @@ func (s *screen) write(w io.Writer) error {
 	if s.Verdict != checker.Valid { // its reason may be as long as a card
 		cards = max(1, cards)
 	}
-	limit := baseWords + cardWords*cards
+	limit := baseWords + cardWords*(cards+len(s.Suspicions))
 	if s.full {
 		s.add(essential, s.details)
 		limit = math.MaxInt

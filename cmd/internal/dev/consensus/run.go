@@ -11,8 +11,10 @@ import (
 	"strings"
 	"time"
 
+	"rift/checker/verdict"
 	"rift/cmd/internal/dev/soakuntil"
 	"rift/cmd/internal/dev/tool"
+	"rift/harness/history"
 )
 
 const (
@@ -63,6 +65,14 @@ func (b bench) sim(ctx context.Context, command, store string, limit time.Durati
 	}
 }
 
+// hasSuspicion reports whether the run in a directory has raised a suspicion. What that assumes is
+// true of the servers, although their system files do not declare it.
+func hasSuspicion(dir string) bool {
+	b, _ := os.ReadFile(filepath.Join(dir, history.ResultsFile)) // a run that did not end has none
+	report, err := verdict.ParseReport(b)
+	return dir != "" && err == nil && len(report.Suspicions) > 0
+}
+
 // quiet is the result of a run without faults.
 type quiet struct {
 	Passes            bool
@@ -94,7 +104,7 @@ func (b bench) repeat(ctx context.Context, f failure, on []string, offset int) (
 	}
 	return step(ctx, b, command, func(store string) (repeated, time.Duration, error) {
 		r, cpu, err := b.sim(ctx, command, store, limit)
-		fails := r.Stalled == f.Stalled && (f.Stalled || r.Exit == exitInvalid)
+		fails := r.Stalled == f.Stalled && (f.Stalled || r.Exit == exitInvalid || hasSuspicion(r.Dir))
 		if fails && len(on) == 1 && !f.Stalled {
 			return repeated{true, r.Dir, cpu}, cpu, err
 		}

@@ -61,7 +61,10 @@ func (w *watcher) enough(runs []reports.SoakRun, cpu time.Duration) bool {
 		}
 		dir := filepath.Join(w.dir, run.Dir)
 		infected := logged(dir, infectedLine)
-		if breaksPromise(run) {
+		if broken := breaksPromise(run); broken || len(run.Suspicions) > 0 && run.Dir != "" {
+			if !broken {
+				run.Reason = "Suspicion: " + run.Suspicions[0].Summary
+			}
 			w.Failure = &failure{Command: run.Command, Dir: dir, Reason: run.Reason, CPU: cpu - w.ended, Infected: infected}
 			return true
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"rift/checker/verdict"
 	"rift/reports"
 )
 
@@ -39,6 +40,21 @@ func TestASoakEndsAtItsFirstFailureOrItsLimit(t *testing.T) {
 		}
 		if over != c.over || !slices.Equal(blamed, c.blamed) {
 			t.Errorf("%s: over is %t with the suspects %v, want %t and %v", c.name, over, blamed, c.over, c.blamed)
+		}
+	}
+}
+
+func TestASuspicionCatchesAMutant(t *testing.T) {
+	w := watcher{search: search{On: []string{"a"}, Limit: time.Minute}, dir: t.TempDir(), seen: make(map[int]bool)}
+	if !w.enough([]reports.SoakRun{{Number: 1, Dir: "run", Outcome: reports.OutcomeValid, Suspicions: []verdict.Suspicion{{}}}}, time.Second) || w.Failure == nil {
+		t.Error("the soak continues after a suspicion")
+	}
+	for results, want := range map[string]bool{`{"verdict":"valid"}`: false, `{"verdict":"valid","suspicions":[{}]}`: true} {
+		if err := os.WriteFile(filepath.Join(w.dir, "results.json"), []byte(results), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if got := hasSuspicion(w.dir); got != want {
+			t.Errorf("%s: got %t", results, got)
 		}
 	}
 }
