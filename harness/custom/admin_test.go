@@ -145,7 +145,7 @@ func TestViewsReportAPositionAndAHash(t *testing.T) {
 		"{get: /new, value: .leader, term: .term, revision: .applied, hash: .crc}": {
 			State: harness.StateLeader, Leader: "n1", Blank: []history.ViewField{history.TermField, history.RevisionField, history.HashField},
 		},
-		"{get: /new, value: .leader, term: .epoch, revision: .index, hash: .crc}": {State: harness.StateLeader, Leader: "n1"},
+		"{get: /new, value: .leader, term: .epoch, revision: .index, hash: .sum}": {State: harness.StateLeader, Leader: "n1"},
 		"{get: /status, revision: .raft.applied}":                                 {State: history.Up, Revision: 17},
 		"GET /own":                          {State: harness.StateLeader, Leader: "n1"}, // the hash has no position
 		"{get: /status, revision: .leader}": {},

@@ -104,7 +104,7 @@ func weighDeclared(r *history.Run, all []*process) {
 		outlived := p.outlived(r)
 		for _, m := range p.matches {
 			known := m.kind == voted || len(witnesses[groupTerm{m.values["group"], m.values["term"]}]) > 1
-			m.stored = known && (p.end == forever || m.End <= outlived)
+			m.stored, m.presumed = known && (p.end == forever || m.End <= outlived), true
 		}
 	}
 }
@@ -128,7 +128,7 @@ func logSources(r *history.Run, all []*process, until time.Duration, a assumptio
 			end := loggedBefore(r.Views, p.Node, until)
 			for _, m := range p.matches {
 				if m.values["group"] == group && m.Offset < end && !m.replayed && (!wiped || m.kind != voted || m.values["voter"] == "") {
-					s.proven, s.assumed = append(s.proven, m.proves()...), append(s.assumed, m.transitions(m.stored || m.field != "")...)
+					s.proven, s.assumed = append(s.proven, m.proves()...), append(s.assumed, m.transitions(m.stored || m.presumed)...)
 				}
 			}
 		}

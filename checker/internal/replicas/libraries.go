@@ -15,7 +15,7 @@ type library struct {
 	patterns []pattern
 	// weigh marks the lines whose terms and votes must have been stored, and the elections in which
 	// no other node has voted.
-	weigh func(all []*match)
+	weigh func(views []history.View, all []*match)
 }
 
 var libraries = []library{
@@ -43,13 +43,14 @@ type ballot struct {
 
 // weighEtcd weighs the lines of etcd-io/raft, which logs its decisions before they are stored.
 //
-// A vote must have been stored if another node has counted it. Only its last line counts, since a
-// node that has lost a vote in a crash may cast the same again.
+// A vote must have been stored if another node has counted it. A node that has lost a vote in a
+// crash may cast the same again, and that line may be missing. So only the last line of a vote
+// counts, and it is proof only if the vote was counted before its voter was started again.
 //
 // An election proves a stored term if the winner has counted both its own vote and another node's. A
 // sole voter wins before it writes anything, and with asynchronous writes, so does a candidate that
 // has enough votes without its own.
-func weighEtcd(all []*match) {
+func weighEtcd(views []history.View, all []*match) {
 	last := make(map[ballot]*match)
 	for _, m := range all {
 		if m.kind == willVote {
@@ -69,7 +70,9 @@ func weighEtcd(all []*match) {
 		c, id, voter := candidacy{m.process, m.values["term"]}, m.values["id"], m.values["voter"]
 		counted[c] = lists.AddOnce(counted[c], voter)
 		if vote := last[ballot{voter, id, c.term}]; vote != nil && voter != id {
-			vote.stored = true
+			end := vote.process.end
+			vote.presumed = true
+			vote.stored = vote.stored || m.Timed && m.At < end || m.End <= loggedBefore(views, m.process.Node, end)
 		}
 	}
 	for _, m := range all {
@@ -81,7 +84,7 @@ func weighEtcd(all []*match) {
 }
 
 // weighHashicorp weighs the lines of hashicorp/raft, which counts a vote only after it is stored.
-func weighHashicorp(all []*match) {
+func weighHashicorp(_ []history.View, all []*match) {
 	for _, m := range all {
 		tally, _ := m.values.number("tally")
 		m.stored, m.alone = true, m.kind == elected && tally < 2
@@ -110,7 +113,7 @@ func (l library) sources(r *history.Run, all []*process, until time.Duration) (s
 	if hasKind(warns) && !hasKind(opened) && !hasKind(follows) && !hasKind(elected) {
 		return nil, "the nodes do not log the level INFO"
 	}
-	l.weigh(matches)
+	l.weigh(r.Views, matches)
 	sources = logSources(r, all, until, oneGroup)
 	if r.Test.Invariants.TrustLogs {
 		return sources, ""

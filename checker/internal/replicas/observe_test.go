@@ -321,6 +321,12 @@ func TestRulesOnTheLogsOfEtcdRaft(t *testing.T) {
 		{"a counted vote is forgotten", oneVote, func(s *script) { begin(s); restart(s, 2, 2); s.etcdVotes(2, 3, 2) }},
 		{"the term of a counted vote is forgotten", termForward, func(s *script) { begin(s); restart(s, 2, 1) }},
 		{"a vote is lost before it is sent", holds, func(s *script) { begin(s); s.etcdVotes(2, 1, 3); restart(s, 2, 2); s.etcdWins(3, 2, 3) }},
+		{"a vote may have been cast again after a crash", suspected + termForward, func(s *script) {
+			begin(s)
+			s.etcdVotes(2, 3, 3)
+			restart(s, 2, 2)
+			wins(s, 3, 2)
+		}},
 		{"a running node votes twice", oneVote, func(s *script) { begin(s); s.etcdVotes(2, 1, 3); s.etcdVotes(2, 3, 3) }},
 		{"a leader forgets its term", termForward, func(s *script) { begin(s); restart(s, 1, 1) }},
 		{"a sole voter wins before it writes", holds, func(s *script) { begin(s); wins(s, 3); restart(s, 3, 1) }},
@@ -488,6 +494,7 @@ func TestGeneratedElections(t *testing.T) {
 				continue
 			case sendsFirst:
 				s.etcdWins(candidate, voter, term)
+				s.poll("", 0)
 				lost = true
 			default:
 				s.etcdVotes(voter, candidate, term)

@@ -32,6 +32,7 @@ type match struct {
 	repeated bool // an earlier process has logged the same, so it may be an old line
 	replayed bool // it is among the last lines of an earlier process, which this one has all repeated
 	stored   bool // a crash cannot undo its term or its vote
+	presumed bool // the same, but only if the log is exact
 	alone    bool // it is an election in which no other node is known to have voted
 }
 

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 
 	"rift/harness"
@@ -129,7 +128,7 @@ func (r *request) readPosition(body []byte, v *history.View) (err error) {
 		return ops.Misconfigured{Err: err, Fix: "check `hash:` in " + r.field(), Doubtful: true}
 	case v.Revision > 0:
 		v.StateHash = hash
-	case err == nil && slices.Contains(v.Blank, history.RevisionField): // there is nothing to compare yet
+	case err == nil: // a hash without a position cannot be compared
 		v.Blank = append(v.Blank, history.HashField)
 	}
 	return nil
