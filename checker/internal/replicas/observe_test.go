@@ -477,12 +477,12 @@ func TestGeneratedElections(t *testing.T) {
 	blamed := 0
 	for seed := range uint64(300) {
 		r, s, sendsFirst := rand.New(rand.NewPCG(seed, 1)), newScript(history.Invariants{}), seed%2 == 1
-		s.poll("", 0)
-		s.fault("power")
 		stored, lost := []int{0, 1, 1, 1}, false
 		for id := 1; id <= 3; id++ {
 			s.etcdOpens(id, 1)
 		}
+		s.poll("", 0)
+		s.fault("power")
 		for range 12 {
 			ids := r.Perm(3)
 			candidate, voter, term := ids[0]+1, ids[1]+1, slices.Max(stored)+1
