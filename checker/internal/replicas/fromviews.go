@@ -65,8 +65,8 @@ func provenElections(r *history.Run, views []history.View, trace []Transition) [
 	return lists.Filter(elections, func(t Transition) bool { return slices.Contains(rivals, reign{t.Node, t.Term}) })
 }
 
-// viewedTransitions returns the transitions that the sorted views of one group show, if their terms are
-// those of elections.
+// viewedTransitions returns the transitions that the sorted views of one group show, if their terms
+// are those of elections.
 func viewedTransitions(views []history.View) (trace []Transition) {
 	// A node may read its leader and its term at different moments, so one view proves nothing.
 	sightings := make(map[reign]int)

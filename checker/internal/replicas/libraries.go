@@ -47,9 +47,9 @@ type ballot struct {
 // crash may cast the same again, and that line may be missing. So only the last line of a vote
 // counts, and it is proof only if the vote was counted before its voter was started again.
 //
-// An election proves a stored term if the winner has counted both its own vote and another node's. A
-// sole voter wins before it writes anything, and with asynchronous writes, so does a candidate that
-// has enough votes without its own.
+// An election proves a stored term if the winner has counted both its own vote and another node's.
+// A sole voter wins before it writes anything, and with asynchronous writes, so does a candidate
+// that has enough votes without its own.
 func weighEtcd(views []history.View, all []*match) {
 	last := make(map[ballot]*match)
 	for _, m := range all {

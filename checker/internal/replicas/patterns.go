@@ -114,8 +114,8 @@ func sentence(kind lineKind, hint, expression string) pattern {
 	}}
 }
 
-// record returns the pattern of a fixed message with separate fields. Loggers differ in the order of
-// those and in their punctuation, so it finds the message first, and then each field by itself.
+// record returns the pattern of a fixed message with separate fields. Loggers differ in the order
+// of those and in their punctuation, so it finds the message first, and then each field by itself.
 // keys maps the names of values to the keys of their fields.
 func record(kind lineKind, message string, keys map[string]string) pattern {
 	// A message follows a quote, a tab, a name or a level, and precedes a quote, a tab or a field.

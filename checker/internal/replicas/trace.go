@@ -33,7 +33,8 @@ type Transition struct {
 	seen     string        // describes that source in a sentence
 	time     time.Duration // since the start of the run; 0 if it is unknown
 	unsynced bool          // term, vote, role: a crash may undo it
-	// term, role: it may have been logged out of order, so only earlier processes certainly precede it
+	// term, role: it may have been logged out of order, so only earlier processes certainly precede
+	// it
 	unordered bool
 }
 

@@ -296,8 +296,8 @@ func (how reporting) provable() bool {
 	return how.dialect == "own" || byLibrary || how.groups == 1 && how.view == "exact"
 }
 
-// TestNoCorrectStoreIsConvicted generates correct stores, and varies how they report. It also plants
-// a double election in each.
+// TestNoCorrectStoreIsConvicted generates correct stores, and varies how they report. It also
+// plants a double election in each.
 func TestNoCorrectStoreIsConvicted(t *testing.T) {
 	seeds := need.Rounds(500)
 	checked, suspicions, convicted := 0, 0, 0

@@ -105,7 +105,8 @@ func (d *Driver) leaderByID(n harness.Node, r *request, a response) (string, err
 }
 
 // readPosition adds the term, the revision and the hash in a response to a view. A missing number
-// is no error, since many encoders leave out a 0, but only a number that is present counts as blank.
+// is no error, since many encoders leave out a 0, but only a number that is present counts as
+// blank.
 func (r *request) readPosition(body []byte, v *history.View) (err error) {
 	number := func(field history.ViewField, path string, to *uint64) {
 		if found, _ := Find(body, path); path == "" || found == nil || err != nil {

@@ -306,12 +306,14 @@ func TestNewNamesMistakes(t *testing.T) {
 
 // TestView has the ways in which stores tell who leads.
 func TestView(t *testing.T) {
+	blank := []history.ViewField{history.LeaderField}
 	for answer, want := range map[string]history.View{
 		`{"leader":"127.0.0.1:9000"}`:               {State: "leader", Leader: "n1"},
 		`{"leader":"http://127.0.0.2:9000"}`:        {State: "follower", Leader: "n2"},
 		`{"leader":"n2"}`:                           {State: "follower", Leader: "n2"},
-		`{"leader":{"state":"candidate","term":4}}`: {State: "candidate", Term: 4},
-		`{"leader":""}`:                             {State: "follower"},
+		`{"leader":{"state":"candidate","term":4}}`: {State: "candidate", Term: 4, Blank: blank},
+		`{"leader":""}`:                             {State: "follower", Blank: blank},
+		`{"renamed":"n2"}`:                          {State: "follower"},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) }))
 		d, err := New(systemfile.File{

@@ -7,8 +7,8 @@ import (
 	"rift/internal/base/lists"
 )
 
-// A SuspicionGroup sums up the runs that have raised one kind of suspicion, under one assumption. It
-// never affects a soak's verdict.
+// A SuspicionGroup sums up the runs that have raised one kind of suspicion, under one assumption.
+// It never affects a soak's verdict.
 type SuspicionGroup struct {
 	Runs int `json:"runs"` // how many
 	// Example is the suspicion in the run with the number Run. Dir is the directory of that run,

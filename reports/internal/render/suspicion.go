@@ -15,8 +15,8 @@ const SuspicionsHeading = "Suspicions, which fail nothing"
 type Suspicion struct {
 	verdict.Suspicion
 	Seen string // in a soak, says which runs have raised it
-	// Dir is the directory of a soak's example, and Report the link to its report. Both are relative
-	// to the soak's directory, and may be empty.
+	// Dir is the directory of a soak's example, and Report the link to its report. Both are
+	// relative to the soak's directory, and may be empty.
 	Dir, Report string
 }
 

@@ -69,5 +69,5 @@ func addServiceLimits(r *history.Run, report checker.Report) checker.Report {
 // WasCut reports whether a check could not read all of a run, because of a limit or because some
 // evidence was lost.
 func WasCut(report checker.Report) bool {
-	return len(report.Exercised().Lost()) > 0 || slices.ContainsFunc(report.Results, func(r checker.Result) bool { return r.Checker == "limits" || r.Counts["cut_lines"] > 0 })
+	return len(report.Exercised().Lost()) > 0 || slices.ContainsFunc(report.Results, func(r checker.Result) bool { return r.Checker == "limits" })
 }
