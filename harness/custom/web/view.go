@@ -78,7 +78,8 @@ func (d *Driver) leadership(n harness.Node, r *request, a response) (v history.V
 	if err != nil {
 		return v, err
 	}
-	if v.Leader = d.nodes.Name(v.Leader); v.Leader == "" && string(value) != "null" {
+	v.Leader = d.nodes.Name(v.Leader)
+	if found, _ := Find(a.body, r.Value); r.Value != "" && found != nil && v.Leader == "" {
 		v.Blank = append(v.Blank, history.LeaderField)
 	}
 	if v.State == "" {
