@@ -39,14 +39,19 @@ var (
 	if (applied >= folded + limit)`}
 )
 
+// A test has a plan, and the other flags of rift sim.
+type test struct{ plan, flags string }
+
+var powerTest = test{"at 700ms power all loss=all for 20ms\n", "--workload durability --time 1s --rate 150 --concurrency 2"}
+
 // record runs a short test with some seeds on a build with an edit. It returns the path of that
 // build, and the runs that had a report.
-func (p *project) record(name string, seeds int, edits ...edit) (program string, runs []trial.Outcome) {
+func (p *project) record(name string, t test, seeds int, edits ...edit) (program string, runs []trial.Outcome) {
 	p.commit(edits...)
 	p.must(0, "make -s && mv node node-"+name+" && git reset -q --hard HEAD^")
-	p.write("power.plan", "at 700ms power all loss=all for 20ms\n")
+	p.write("test.plan", t.plan)
 	for seed := range seeds {
-		p.run(fmt.Sprintf("rift sim store.yaml --bin ./node-%s --store store/%[1]s --workload durability --plan power.plan --time 1s --rate 150 --concurrency 2 --seed %d", name, seed+1))
+		p.run(fmt.Sprintf("rift sim store.yaml --bin ./node-%s --store store/%[1]s --plan test.plan %s --seed %d", name, t.flags, seed+1))
 	}
 	dirs, _ := filepath.Glob(filepath.Join(p.dir, "store", name, "*", "2*"))
 	for _, dir := range dirs {
@@ -74,16 +79,16 @@ func replaying(t *testing.T, recorded map[string][]trial.Outcome) *trial.Pool {
 	return p
 }
 
-func TestEveryUseAnswersAlikeOnTheSameBuilds(t *testing.T) {
-	need.Full(t)
-	t.Parallel()
-	p, ctx := newProject(t, solo), t.Context()
-	old, failing := p.record("old", 3, noSync)
-	run, wanted := failing[0].Run, finding.Wants(failing[0].Run, failing[0].Report)
-	failure := finding.Of(run, failing[0].Report)[0]
-	if failure.Want().Breaks != "writes-survive" {
-		t.Fatalf("the old build has %+v", failure)
-	}
+// A use is one of the ways to ask whether a build has a failure.
+type use struct {
+	name   string
+	answer func(*trial.Pool, trial.Build) (string, error)
+}
+
+// uses returns them all, for the first failure in a run of the old build.
+func (p *project) uses(old string, failing trial.Outcome) []use {
+	ctx, run := p.Context(), failing.Run
+	wanted, failure := finding.Wants(run, failing.Report), finding.Of(run, failing.Report)[0]
 	regress := func(c regression.Case) func(*trial.Pool, trial.Build) (string, error) {
 		return func(pool *trial.Pool, b trial.Build) (string, error) {
 			result, err := regression.Check(ctx, pool, c, b.Program)
@@ -99,10 +104,7 @@ func TestEveryUseAnswersAlikeOnTheSameBuilds(t *testing.T) {
 			return result.Outcome.Verdict().String(), err
 		}
 	}
-	uses := []struct {
-		name   string
-		answer func(*trial.Pool, trial.Build) (string, error)
-	}{
+	return []use{
 		{"fix", func(pool *trial.Pool, b trial.Build) (string, error) {
 			s, err := regression.SubjectOf(ctx, pool, run.Test, wanted, nil)
 			p.check(err)
@@ -131,6 +133,17 @@ func TestEveryUseAnswersAlikeOnTheSameBuilds(t *testing.T) {
 			return fmt.Sprint(tally.OfCause(without, tally.Tally{Failed: 4, Tries: 4}) == tally.Absent), nil
 		}},
 	}
+}
+
+func TestEveryUseAnswersAlikeOnTheSameBuilds(t *testing.T) {
+	need.Full(t)
+	t.Parallel()
+	p := newProject(t, solo)
+	old, failing := p.record("old", powerTest, 3, noSync)
+	if failure := finding.Of(failing[0].Run, failing[0].Report)[0]; failure.Want().Breaks != "writes-survive" {
+		t.Fatalf("the old build has %+v", failure)
+	}
+	uses := p.uses(old, failing[0])
 	const untested = "unknown unknown unknown unknown unknown origin false"
 	for _, c := range []struct {
 		name  string
@@ -146,7 +159,7 @@ func TestEveryUseAnswersAlikeOnTheSameBuilds(t *testing.T) {
 		{"rarer", nil, "invalid invalid valid invalid unknown more false"},
 		{"failing-otherwise", []edit{crashesOnce}, "invalid invalid invalid valid valid introduced true"},
 	} {
-		program, runs := p.record(c.name, 1, c.edits...)
+		program, runs := p.record(c.name, powerTest, 1, c.edits...)
 		if c.name == "rarer" { // one try in eight fails
 			runs = append(slices.Repeat(runs, 7), failing[0])
 		}
