@@ -28,7 +28,7 @@ verdicts: rift ## check the verdicts of CASES (1000) generated suites and stores
 	RIFT_FULL=1 $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/verdicts -run TestEachUnsyncedFunction -rift $(abspath $(RIFT)) -cases $(or $(JOURNALS),12)
 
 changes: rift ## measure --base and bisecting on generated Git histories
-	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/changes -all
+	RIFT_FULL=1 RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 0 -v ./cmd/internal/dev/changes -all -blindings 40
 
 ids: rift ## measure how well the IDs of findings tell ten bugs of one store apart
 	RIFT_TEST_BIN=$(abspath $(BIN)) $(GO) test -vet=off -count=1 -timeout 2h -v -run TestTenBugs $(E2E)/soaks -ids

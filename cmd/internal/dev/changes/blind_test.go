@@ -47,16 +47,20 @@ func refusedFunction(r *rand.Rand) blinding {
 // cutTest cuts off each node in turn, so that the leader changes.
 var cutTest = test{
 	"at 300ms partition n1 for 1500ms\nat 2s partition n2 for 1500ms\nat 3700ms partition n3 for 1500ms\n",
-	"--workload register --time 5500ms --rate 25 --concurrency 3 --holds none",
+	"--workload register --time 5500ms --rate 40 --concurrency 3 --holds none",
 }
 
-// renamedField has a cluster whose bug only its views show. It then renames a field of those.
+// renamedField has a cluster whose bug only its views show. It then renames a field of the views,
+// and may leave an empty one in its place.
 func renamedField(r *rand.Rand) blinding {
 	b, field := blinding{store: raft, test: cutTest, system: declaring("invariants: true")}, oneOf(r, "leader", "term", "applied", "hash")
 	if b.bug = (edit{"all leaders have one term", "{r.leader, r.term, r.applied}", "{r.leader, 1, r.applied}"}); field == "applied" || field == "hash" {
 		b.bug = edit{"a replica differs", "s.applied, kv_hash()", "s.applied, kv_hash() + (node_id() == 2)"}
 	}
-	b.blind = edit{field + " is renamed", `\"` + field + `\":`, `\"new_` + field + `\":`}
+	old, empty := `\"`+field+`\":`, map[string]string{"leader": `\"\"`, "term": "0", "applied": "0", "hash": `\"\"`}[field]
+	b.blind = oneOf(r,
+		edit{field + " is renamed", old, `\"new_` + field + `\":`},
+		edit{field + " is left empty", old, old + empty + `,\"new_` + field + `\":`})
 	return b
 }
 
@@ -119,8 +123,12 @@ func TestNoBlindedStorePasses(t *testing.T) {
 			p.commit()
 			old, failing := p.record("old", b.test, 1, b.bug)
 			program, blind := p.record("blind", b.test, 1, b.bug, b.blind)
-			if len(failing) == 0 || failing[0].Report.Verdict != checker.Invalid || len(blind) == 0 {
-				t.Fatalf("the store has %d runs and the blinded one %d; the first must be invalid", len(failing), len(blind))
+			if len(failing) == 0 || failing[0].Report.Verdict != checker.Invalid {
+				t.Fatal("the store does not fail")
+			}
+			if len(blind) == 0 { // Rift has refused it as not ready
+				p.must(3, "rift sim store.yaml --nemesis none --time 1s --bin "+program, "is not ready")
+				return
 			}
 			report := blind[0].Report
 			if t.Logf("%s: %s", report.Verdict, report.Reason); report.Verdict == checker.Valid {

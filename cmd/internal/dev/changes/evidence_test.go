@@ -21,14 +21,14 @@ func skipsSyncs(oneIn string) edit {
 func TestAChangeThatRefusesAFunctionHasBrokenIt(t *testing.T) {
 	need.Full(t)
 	t.Parallel()
-	const flags = " --workloads set,durability --nemesis kill --run-time 3s --runs 3 --jobs 1 --seed 1"
+	const flags = " --workloads set,durability,register --nemesis kill --run-time 3s --runs 3 --jobs 1 --seed 1"
 	p := newProject(t, solo)
 	p.must(0, "make -s && rift soak store.yaml --name monday"+flags)
-	if code := p.pullRequest(refuses("DELETE"), flags); code != 1 || !strings.Contains(p.read("output"), "No delete ever succeeded") {
+	if code := p.pullRequest(refuses("CAS"), flags); code != 1 || !strings.Contains(p.read("output"), "No cas ever succeeded") {
 		t.Errorf("exit code %d:\n%s", code, p.read("output"))
 	}
-	p.must(1, "rift soak store.yaml --name tuesday"+flags, "an earlier soak", "No delete ever succeeded")
-	p.must(2, "rift soak store.yaml --store fresh"+flags, "No delete ever succeeded")
+	p.must(1, "rift soak store.yaml --name tuesday"+flags, "an earlier soak", "No cas ever succeeded")
+	p.must(2, "rift soak store.yaml --store fresh"+flags, "No cas ever succeeded")
 }
 
 func TestAChangeThatLosesFarMoreIsBlamed(t *testing.T) {

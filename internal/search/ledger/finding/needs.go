@@ -44,7 +44,7 @@ func worked(report checker.Report, s Symptom) []verdict.Feature {
 //
 // The run must have checked the violated rule, with the same sources, and the functions that show
 // the failure must have succeeded. A short run need not try the failing run's other functions, but
-// those that it has tried must work.
+// those that it has tried must work. If no failure is known, everything that was tried must work.
 func (w Want) untested(run verdict.Exercised) []verdict.Feature {
 	isFunction := func(f verdict.Feature) bool { return f.Kind == verdict.Function }
 	needed := slices.DeleteFunc(slices.Clone(w.Worked), isFunction)
@@ -55,7 +55,7 @@ func (w Want) untested(run verdict.Exercised) []verdict.Feature {
 		needed = append(needed, verdict.Feature{Kind: verdict.Function, Name: name})
 	}
 	for _, f := range run.NeverWorked() {
-		if isFunction(f) && (len(w.Involves) == 0 || slices.Contains(w.Worked, f)) {
+		if w.Checker == "" || isFunction(f) && (len(w.Involves) == 0 || slices.Contains(w.Worked, f)) {
 			needed = append(needed, f)
 		}
 	}
