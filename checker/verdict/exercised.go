@@ -113,8 +113,8 @@ func (e Exercised) Working() []Feature {
 func (e Exercised) NeverWorked() []Feature { return slices.DeleteFunc(e.features(), e.Has) }
 
 // Lost returns the sources of evidence that failed: the logs that could not be read, and a client
-// that left requests without a response. The lost evidence may have shown any violation, so no other
-// run can make up for it.
+// that left requests without a response. The lost evidence may have shown any violation, so no
+// other run can make up for it.
 func (e Exercised) Lost() []Feature {
 	return slices.DeleteFunc(e.NeverWorked(), func(f Feature) bool { return f.Kind != Log && f.Kind != Client })
 }

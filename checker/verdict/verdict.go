@@ -115,7 +115,8 @@ type Result struct {
 	Anomalies []Anomaly `json:"anomalies,omitempty"` // most severe first
 	// figures by name; a name ends in its unit, if it has one
 	Counts map[string]int `json:"counts,omitempty"`
-	// how often the checker saw each feature of the test tried, and working; its Parts have their own
+	// how often the checker saw each feature of the test tried, and working; its Parts have their
+	// own
 	Exercised Exercised `json:"exercised,omitempty"`
 	// tabular figures, such as outcomes by function
 	Table *Table `json:"table,omitempty"`

@@ -54,7 +54,8 @@ type Variation struct {
 	Learn func(trial.Outcome, tally.Result) // may be nil
 }
 
-// refuted reports whether the new build has the failure, or another violation that counts against it.
+// refuted reports whether the new build has the failure, or another violation that counts against
+// it.
 func (t *test) refuted() bool {
 	return t.Example(tally.Failed) != nil || t.strict && t.Failing() != nil
 }

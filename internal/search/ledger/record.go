@@ -125,8 +125,8 @@ type Soak struct {
 	// Replication sums up that of all runs. Only those with a verdict count towards its events.
 	Replication replication.Summary `json:"replication,omitzero"`
 	// Exercised sums up that of the build's runs. FeatureChecks has what further tries have shown
-	// about the features that never worked in them. WorkedBefore lists the features that have worked
-	// in earlier soaks with the same settings.
+	// about the features that never worked in them. WorkedBefore lists the features that have
+	// worked in earlier soaks with the same settings.
 	Exercised     verdict.Exercised `json:"exercised,omitempty"`
 	FeatureChecks []FeatureCheck    `json:"feature_checks,omitempty"`
 	WorkedBefore  []verdict.Feature `json:"worked_before,omitempty"`

@@ -33,7 +33,8 @@ type Series struct {
 	Namespace history.Namespace // of the cluster kubernetes
 
 	upgrades bool // the runs of a soak start with the older version, if the options have one
-	// likeBase says why the base may be the same build, if [Series.CheckBase] could not rule that out.
+	// likeBase says why the base may be the same build, if [Series.CheckBase] could not rule that
+	// out.
 	likeBase string
 }
 

@@ -14,8 +14,8 @@ import (
 	"rift/internal/search/trial/runspec"
 )
 
-// buildCommit runs the command that builds the checkout. It returns an error unless that has written
-// the program of a trial, since the trial would otherwise test the build of another commit.
+// buildCommit runs the command that builds the checkout. It returns an error unless that has
+// written the program of a trial, since the trial would otherwise test the build of another commit.
 func (a app) buildCommit(ctx context.Context, command []string, t trial.Trial) error {
 	build := exec.CommandContext(ctx, command[0], command[1:]...)
 	if build.Stdout, build.Stderr = terminal.Unfolded(a.Out), terminal.Unfolded(a.Err); build.Err != nil {

@@ -17,7 +17,8 @@ import (
 
 var blindings = flag.Int("blindings", len(sources), "how many failing stores to blind")
 
-// A blinding is a failing store, and an edit that leaves its bug but removes one source of evidence.
+// A blinding is a failing store, and an edit that leaves its bug but removes one source of
+// evidence.
 type blinding struct {
 	store
 	test
@@ -30,13 +31,8 @@ var sources = []func(*rand.Rand) blinding{refusedFunction, renamedField, spoiltL
 
 func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
 
-// declaring returns the change that adds some lines to a system file.
-func declaring(lines string) func(*project) {
-	return func(p *project) { p.write("store.yaml", p.read("store.yaml")+lines+"\n") }
-}
-
-// refusedFunction has a store that does not sync one function. It then refuses that function, or the
-// one that shows the loss.
+// refusedFunction has a store that does not sync one function. It then refuses that function, or
+// the one that shows the loss.
 func refusedFunction(r *rand.Rand) blinding {
 	c := oneOf(r, [3]string{"set", "ADD", "LIST"}, [3]string{"durability", "PUT", "GET"}, [3]string{"register", "PUT", "CAS"})
 	unsynced := edit{c[1] + " is not synced", "if (fdatasync(fd))", "if (op != " + c[1] + " && op != CAS && fdatasync(fd))"}
@@ -53,7 +49,7 @@ var cutTest = test{
 // renamedField has a cluster whose bug only its views show. It then renames a field of the views,
 // and may leave an empty one in its place.
 func renamedField(r *rand.Rand) blinding {
-	b, field := blinding{store: raft, test: cutTest, system: declaring("invariants: true")}, oneOf(r, "leader", "term", "applied", "hash")
+	b, field := blinding{store: raft, test: cutTest}, oneOf(r, "leader", "term", "applied", "hash")
 	if b.bug = (edit{"all leaders have one term", "{r.leader, r.term, r.applied}", "{r.leader, 1, r.applied}"}); field == "applied" || field == "hash" {
 		b.bug = edit{"a replica differs", "s.applied, kv_hash()", "s.applied, kv_hash() + (node_id() == 2)"}
 	}
@@ -68,7 +64,10 @@ func renamedField(r *rand.Rand) blinding {
 func spoiltLog(r *rand.Rand) blinding {
 	const leads, bug = `fprintf(stderr, "leading in term %lu\n", r.term);`, `fprintf(stderr, "leading in term %d\n", 1);`
 	return blinding{
-		store: raft, test: cutTest, system: declaring(`invariants: {leader: 'leading in term (?P<term>\d+)'}`), bug: edit{"all leaders log one term", leads, bug},
+		store: raft, test: cutTest, bug: edit{"all leaders log one term", leads, bug},
+		system: func(p *project) {
+			p.write("store.yaml", strings.Replace(p.read("store.yaml"), "invariants: true", `invariants: {leader: 'leading in term (?P<term>\d+)'}`, 1))
+		},
 		blind: oneOf(r,
 			edit{"a long line", bug, fmt.Sprintf(`fprintf(stderr, "%%%dd\n", 0); %s`, 1<<20+r.IntN(1<<20), bug)},
 			edit{"the log is cut", bug, `fclose(stderr);`},
@@ -84,8 +83,8 @@ for line in sys.stdin:
     op = json.loads(line)
     body = json.dumps(op["value"]) if op["f"] == "write" else ""
     with socket.create_connection((host, int(port))) as s:
-        s.sendall(f"{'PUT' if body else 'GET'} /kv/{op['key']} HTTP/1.1\\r\\nContent-Length: {len(body)}\\r\\n\\r\\n{body}".encode())
-        text = s.recv(4096).decode().split("\\r\\n\\r\\n")[1]
+        s.sendall(f"{'PUT' if body else 'GET'} /kv/{op['key']} HTTP/1.1\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+        text = s.recv(4096).decode().split("\r\n\r\n")[1]
     if not text.startswith("#"):
         print(json.dumps({"type": "ok", "value": json.loads(text or "null")}), flush=True)
 `
@@ -149,8 +148,8 @@ func TestNoBlindedStorePasses(t *testing.T) {
 	}
 }
 
-// mustNotPass soaks a program with the workload of a failing run. Neither the soak nor the guarantee
-// that the run has violated may pass.
+// mustNotPass soaks a program with the workload of a failing run. Neither the soak nor the
+// guarantee that the run has violated may pass.
 func (p *project) mustNotPass(program string, failing trial.Outcome) {
 	code, out := p.run(fmt.Sprintf("rift soak store.yaml --bin %s --name blind --workloads %s --nemesis pause --run-time 2s --runs 1 --jobs 1 --seed 1",
 		program, failing.Run.Test.Workload))

@@ -7,8 +7,8 @@ import (
 	"rift/harness/need"
 )
 
-// refuses returns the edit after which the solo store responds to one kind of request with an error.
-// It still passes the check of readiness.
+// refuses returns the edit after which the solo store responds to one kind of request with an
+// error. It still passes the check of readiness.
 func refuses(op string) edit {
 	return edit{op + " is refused", "int status = 412;", `int status = 412; if (op == ` + op + ` && !memmem(command.p, command.len, "rift", 4)) return 500;`}
 }

@@ -96,8 +96,8 @@ func Assertion(report checker.Report, test Symptom) (place, message string) {
 	return place, message
 }
 
-// FailsAlike reports whether the repetition of a run has a symptom of that run, given the reports of
-// both. A test must also fail at the same place, and with the same message.
+// FailsAlike reports whether the repetition of a run has a symptom of that run, given the reports
+// of both. A test must also fail at the same place, and with the same message.
 func FailsAlike(repetition *history.Run, first, second checker.Report, s Symptom) bool {
 	how := func(r checker.Report) string {
 		place, _ := Assertion(r, s)

@@ -15,6 +15,7 @@ http:
   view:   {get: /status, value: .leader, term: .term, revision: .applied, hash: .hash}
 durable: true
 recovery: 15s
+invariants: true
 majority-serves: true
 options:
   bug: {default: none, doc: the planted mistake to switch on}
