@@ -21,7 +21,8 @@ import (
 // dropped. What remains is Gibbons and Korach's test of zones, with a chain for each cluster.
 //
 // A get does not name the delete that it follows. With deletes, the test only finds violations, and
-// the chains are handed to the search of registers.
+// the chains are handed to the search of registers. If some gets are ambiguous, it only finds the
+// violations that the others show.
 func appendOrder(v timeline.View, o timeline.Object) decision {
 	ops, err := Model{Decode: decodeKeyValue}.decode(v, o.Spans)
 	if err != nil {
@@ -32,9 +33,10 @@ func appendOrder(v timeline.View, o timeline.Object) decision {
 		return decision{}
 	}
 	var flaw *appendFlaw
+	ambiguous := false
 	for _, g := range a.gets {
 		if flaw, ok = a.link(g); !ok {
-			return decision{}
+			flaw, ambiguous = nil, true
 		} else if flaw != nil {
 			break
 		}
@@ -48,6 +50,8 @@ func appendOrder(v timeline.View, o timeline.Object) decision {
 		d.verdict, d.reason = verdict.Invalid, flaw.reason
 		d.proof, d.evidence = a.project(flaw.ops)
 		d.cut = lastEnd(d.evidence)
+	case ambiguous:
+		return decision{}
 	case a.deleted:
 		d.reduced = a.reduce()
 	default:

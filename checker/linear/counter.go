@@ -13,7 +13,7 @@ func Counter(first int) Model {
 	return Model{
 		Name: "counter",
 		Doc:  "A read returns the sum of all adds.",
-		Init: first, Decode: decodeCounter, Step: stepCounter,
+		Init: first, Decode: decodeCounter, Step: stepCounter, footprint: counterFootprint(first),
 		Describe: func(state any) string { return fmt.Sprintf("the counter is %d", state) },
 	}
 }

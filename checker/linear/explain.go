@@ -35,27 +35,36 @@ type cause struct {
 	finding
 }
 
-// anomaly explains the violation.
+// anomaly explains a violation that the search has found.
 func (c cause) anomaly() verdict.Anomaly {
-	var a verdict.Anomaly
-	ok := false
-	if c.model.explain != nil {
-		a, ok = c.model.explain(c)
-	}
+	a, ok := c.classified()
 	if !ok {
-		a = c.unnamed()
+		a = c.located(c.unnamed())
 	}
-	x := c.Operation(c.culprit)
-	a.Key, a.Node = c.key, x.Node
-	a.Rule = rule + c.model.Doc
 	a.Frontier = c.frontier()
-	a.Context = c.context(a.Ops)
+	return a
+}
+
+// classified returns the model's own explanation of the culprit's response, if it has one.
+func (c cause) classified() (a verdict.Anomaly, ok bool) {
+	if c.model.explain == nil {
+		return a, false
+	}
+	if a, ok = c.model.explain(c); !ok {
+		return a, false
+	}
+	return c.located(a), true
+}
+
+// located adds the key, the node, the rule and the surrounding operations to an anomaly.
+func (c cause) located(a verdict.Anomaly) verdict.Anomaly {
+	a.Key, a.Node, a.Rule, a.Context = c.key, c.Operation(c.culprit).Node, rule+c.model.Doc, c.context(a.Ops)
 	return a
 }
 
 // stated explains a violation with a shortcut's own reason and operations.
 func (c cause) stated(reason string, shown []timeline.Span) verdict.Anomaly {
-	a := verdict.Anomaly{Kind: "nonlinearizable", Key: c.key, Rule: rule + c.model.Doc}
+	a := verdict.Anomaly{Kind: "nonlinearizable"}
 	if !slices.Contains(shown, c.culprit) {
 		c.culprit = slices.MaxFunc(shown, func(a, b timeline.Span) int {
 			return cmp.Compare(lastEnd([]timeline.Span{a}), lastEnd([]timeline.Span{b}))
@@ -73,8 +82,7 @@ func (c cause) stated(reason string, shown []timeline.Span) verdict.Anomaly {
 	for i := range a.Steps {
 		a.Steps[i] += "."
 	}
-	a.Node, a.Context = c.Operation(c.culprit).Node, c.context(a.Ops)
-	return a
+	return c.located(a)
 }
 
 // completion returns the recorded completion of the operation that s starts with.

@@ -13,7 +13,7 @@ func FencedLock() Model {
 	return Model{
 		Name: "fenced-lock",
 		Doc:  "The lock is acquired only while free, with a higher fencing token than all earlier ones, and is released only by its holder.",
-		Init: fenced{}, Decode: decodeFenced, Step: stepFenced,
+		Init: fenced{}, Decode: decodeFenced, Step: stepFenced, footprint: lockFootprint(1),
 		Describe: func(state any) string {
 			s := state.(fenced)
 			return fmt.Sprintf("%s, and the last fencing token is %d", describeLock(s.lock), s.fence)

@@ -16,7 +16,7 @@ func KeyValue() Model {
 		Doc:  "A get returns the value of the latest put, followed by everything appended since.",
 		Init: decode.Null, Decode: decodeKeyValue, Step: stepKeyValue,
 		Describe:  func(state any) string { return "the key holds " + state.(string) },
-		shortcuts: []shortcut{appendOrder},
+		shortcuts: []shortcut{appendOrder}, footprint: keyValueFootprint,
 	}
 }
 

@@ -12,7 +12,9 @@
 // Registers, queues, priority queues, stacks and appended strings with unique values, and grow-only
 // sets, are usually decided in O(n log n) time. Everything else takes a search, which is
 // exponential in the number of concurrent operations, and gives an unknown verdict if it exceeds
-// its budget. Porcupine double-checks each reported violation that is short enough.
+// its budget. The built-in models then still find the violations that one pass can prove, such as a
+// read of a value that nobody wrote. Porcupine double-checks each reported violation that is short
+// enough.
 //
 // [Models] lists the built-in models. To write your own, see the example for [Model].
 package linear
@@ -182,7 +184,8 @@ func (l Linearizable) check(ctx context.Context, v timeline.View, k *keyResult, 
 			k.decision, k.err = decision{}, fmt.Errorf("the %s model panicked: %v", l.Model.Name, p)
 		}
 	}()
-	if k.budget == 0 {
+	first := k.budget == 0
+	if first {
 		k.proven = slices.ContainsFunc(k.Spans, func(s timeline.Span) bool { return v.Outcome(s) == history.OK })
 		for _, g := range l.Model.shortcuts {
 			if k.decision = g(v, k.Object); k.verdict != verdict.Unknown {
@@ -190,6 +193,18 @@ func (l Linearizable) check(ctx context.Context, v timeline.View, k *keyResult, 
 			}
 		}
 	}
+	l.search(ctx, v, k, budget)
+	if !first || k.verdict != verdict.Unknown || k.err != nil {
+		return
+	}
+	if d := l.Model.refute(v, k.Object); d.verdict == verdict.Invalid {
+		d.steps += k.steps
+		k.decision = d
+	}
+}
+
+// search searches for a linearization of one key, with what the shortcuts have learned.
+func (l Linearizable) search(ctx context.Context, v timeline.View, k *keyResult, budget int) {
 	k.budget = budget
 	h, reduced := k.hint, k.reduced
 	if reduced != nil {
@@ -291,10 +306,16 @@ func (l Linearizable) explain(ctx context.Context, v timeline.View, k keyResult,
 	}
 	c := cause{View: v, model: l.Model, key: k.Key, spans: k.Spans, proof: k.proof, finding: f}
 	// A search of the whole prefix explains best, but that of a part has states that never existed.
-	if k.reason != "" && (k.core != nil || k.proof != nil || f.verdict == verdict.Unknown) {
-		return c.stated(k.reason, k.evidence), opinion, nil
+	whole := k.core == nil && k.proof == nil
+	if k.reason == "" || whole && f.verdict == verdict.Invalid {
+		return c.anomaly(), opinion, nil
 	}
-	return c.anomaly(), opinion, nil
+	if whole {
+		if a, ok := c.classified(); ok {
+			return a, opinion, nil
+		}
+	}
+	return c.stated(k.reason, k.evidence), opinion, nil
 }
 
 func unknownSummary(ctx context.Context, unknown []keyResult, keys int) string {

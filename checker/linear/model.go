@@ -27,6 +27,11 @@ type Model struct {
 
 	// algorithms that are faster than the search, tried in order
 	shortcuts []shortcut
+	// for the pass that follows a search which has given up; may be nil
+	footprint func(Call) footprint
+	// returns a part of a history that is linearizable if the whole is, and that the shortcuts may
+	// be able to decide; may be nil
+	simplify func([]op) []timeline.Span
 	// explains a violation better than the frontier does; may be nil
 	explain func(c cause) (anomaly verdict.Anomaly, ok bool)
 }

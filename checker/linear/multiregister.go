@@ -20,7 +20,7 @@ func MultiRegister(first map[string]string) Model {
 	return Model{
 		Name: "multi-register",
 		Doc:  "A transaction reads and writes several registers atomically.",
-		Init: start, Decode: decodeMulti, Step: stepMulti,
+		Init: start, Decode: decodeMulti, Step: stepMulti, footprint: multiFootprint(start),
 		Describe: func(state any) string {
 			return "the registers hold {" + strings.ReplaceAll(string(state.(items)), "\n", ",") + "}"
 		},

@@ -12,7 +12,7 @@ func Mutex() Model {
 	return Model{
 		Name: "mutex",
 		Doc:  "The lock is acquired only while free, and released only while held.",
-		Init: lock{}, Decode: decodeLock(false), Step: stepLock(1),
+		Init: lock{}, Decode: decodeLock(false), Step: stepLock(1), footprint: lockFootprint(1),
 		Describe: describeLock,
 	}
 }
@@ -30,7 +30,7 @@ func OwnedMutex() Model {
 // must release as many times.
 func ReentrantMutex(limit int) Model {
 	m := OwnedMutex()
-	m.Name, m.Step = "reentrant-mutex", stepLock(limit)
+	m.Name, m.Step, m.footprint = "reentrant-mutex", stepLock(limit), lockFootprint(limit)
 	m.Doc = fmt.Sprintf("One client at a time holds the lock. It may acquire it up to %d times, and must release it as many times.", limit)
 	return m
 }
@@ -87,7 +87,7 @@ func Semaphore(permits int) Model {
 	return Model{
 		Name: "semaphore",
 		Doc:  fmt.Sprintf("At most %d permits are held at once, and only held permits are released.", permits),
-		Init: permits, Decode: decodeSemaphore,
+		Init: permits, Decode: decodeSemaphore, footprint: lockFootprint(permits),
 		Step: func(state any, c Call) (any, bool) {
 			left := state.(int)
 			if c.F == "acquire" {

@@ -28,7 +28,7 @@ func PriorityQueue() Model {
 			return c, err
 		},
 		Describe:  func(state any) string { return state.(items).describe("queue") },
-		shortcuts: []shortcut{priorityOrder},
+		shortcuts: []shortcut{priorityOrder}, footprint: containerFootprint("insert", "poll"), simplify: withoutRepeats,
 	}
 }
 

@@ -17,7 +17,7 @@ func Queue() Model {
 		Doc:  "A dequeue returns the oldest value.",
 		Init: items(""), Decode: decodeTake("enqueue", "dequeue"), Step: stepQueue,
 		Describe:  func(state any) string { return state.(items).describe("queue") },
-		shortcuts: []shortcut{fifoOrder},
+		shortcuts: []shortcut{fifoOrder}, footprint: containerFootprint("enqueue", "dequeue"), simplify: withoutRepeats,
 	}
 }
 
@@ -29,7 +29,7 @@ func Stack() Model {
 		Doc:  "A pop returns the newest value.",
 		Init: items(""), Decode: decodeTake("push", "pop"), Step: stepStack,
 		Describe:  func(state any) string { return state.(items).describe("stack") },
-		shortcuts: []shortcut{lifo.decide},
+		shortcuts: []shortcut{lifo.decide}, footprint: containerFootprint("push", "pop"), simplify: withoutRepeats,
 	}
 }
 
@@ -51,7 +51,7 @@ func UnorderedQueue() Model {
 			return c, err
 		},
 		Describe:  func(state any) string { return state.(items).describe("queue") },
-		shortcuts: []shortcut{bagOrder},
+		shortcuts: []shortcut{bagOrder}, footprint: containerFootprint("enqueue", "dequeue"),
 	}
 }
 

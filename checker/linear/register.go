@@ -13,7 +13,7 @@ func Register() Model {
 		Doc:  "A read returns the value of the latest write or cas; a cas succeeds only if it finds the expected value.",
 		Init: decode.Null, Decode: decodeRegister, Step: stepRegister,
 		Describe:  func(state any) string { return "the register holds " + state.(string) },
-		shortcuts: []shortcut{zones}, explain: explainRegister,
+		shortcuts: []shortcut{zones}, footprint: registerFootprint(decode.Null), explain: explainRegister,
 	}
 }
 
@@ -56,7 +56,7 @@ func Right() Model {
 	return Model{
 		Name: "right",
 		Doc:  "An action is allowed exactly while the permission is granted.",
-		Init: "false", Decode: decodeRight, Step: stepRight,
+		Init: "false", Decode: decodeRight, Step: stepRight, footprint: registerFootprint("false"),
 		Describe: func(state any) string {
 			if state == "true" {
 				return "the permission is granted"

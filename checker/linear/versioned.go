@@ -15,7 +15,7 @@ func VersionedRegister() Model {
 	return Model{
 		Name: "versioned-register",
 		Doc:  "Each write or cas increments the register's version, and a read returns the version with the value.",
-		Init: versioned{value: decode.Null}, Decode: decodeVersioned, Step: stepVersioned,
+		Init: versioned{value: decode.Null}, Decode: decodeVersioned, Step: stepVersioned, footprint: versionedFootprint,
 		Describe: func(state any) string {
 			s := state.(versioned)
 			return fmt.Sprintf("the register holds %s at version %d", s.value, s.version)

@@ -97,7 +97,9 @@ func (s Sequential) search(ctx context.Context, h history.History, b *breach.Lis
 	case ctx.Err() != nil:
 		r.Summary = "The check was interrupted before it found an order."
 	case in.budget < 0:
-		r.Summary = fmt.Sprintf("The search found neither a valid order nor a contradiction within %s steps.", words.Thousands(s.steps(len(in.steps))))
+		if in.addUnexplained(b); !b.Settle(&r) {
+			r.Summary = fmt.Sprintf("The search found neither a valid order nor a contradiction within %s steps.", words.Thousands(s.steps(len(in.steps))))
+		}
 	default:
 		ops := lists.Map(in.stuck, func(i int32) history.Operation { return in.Operation(in.steps[i].Span) })
 		b.Add(nonsequential, ops, "No order of the %s that preserves process order explains every response. "+
@@ -162,6 +164,52 @@ func (in *interleaving) addUnwritten(b *breach.List) {
 			b.Add(breach.PhantomValue, []history.Operation{o}, "%s, but no write of the value that it saw can have taken effect.", words.Describe(o))
 		}
 	}
+}
+
+// addUnexplained reports the steps that saw a value which no write can have left for them: each
+// write of it was invoked after the step, or came before another value in the step's own process.
+// That takes one pass, so it still works if the search has given up.
+func (in *interleaving) addUnexplained(b *breach.List) {
+	invoked := make([][]int32, len(in.supply)) // value -> the invocations of its writes
+	for _, s := range in.steps {
+		if s.writes != none {
+			invoked[s.writes] = append(invoked[s.writes], s.Start)
+		}
+	}
+	for _, sequence := range in.sequences {
+		last := make(map[int32]step) // key -> the process's latest step that shows its value
+		own := make(map[int32]int)   // value -> the process's writes of it so far
+		for _, i := range sequence {
+			s := in.steps[i]
+			if s.optional || s.avoids != none {
+				continue
+			}
+			earlier, shown := last[s.key]
+			if last[s.key] = s; s.writes != none {
+				own[s.writes]++
+			}
+			if s.needs == none || shown && earlier.leaves() == s.needs || !shown && s.needs == in.nulls[s.key] {
+				continue
+			}
+			if writes, _ := slices.BinarySearch(invoked[s.needs], s.End); writes > own[s.needs] {
+				continue
+			}
+			if o := in.Operation(s.Span); shown {
+				before := in.Operation(earlier.Span)
+				b.Add(nonsequential, []history.Operation{before, o}, "%s, but no write can have stored the value that it saw since %s.", words.Describe(o), words.Describe(before))
+			} else {
+				b.Add(nonsequential, []history.Operation{o}, "%s, but no write of the value that it saw had been invoked.", words.Describe(o))
+			}
+		}
+	}
+}
+
+// leaves returns the value that the key holds after a step which has taken effect.
+func (s step) leaves() int32 {
+	if s.writes != none {
+		return s.writes
+	}
+	return s.needs
 }
 
 // count adds a step to those that are not placed, or removes it.

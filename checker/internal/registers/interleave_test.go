@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"rift/checker/internal/breach"
 	"rift/checker/internal/checkertest"
 	"rift/checker/internal/timeline"
 	"rift/checker/verdict"
@@ -44,7 +45,7 @@ func anyOrder(processes [][]call, state map[string]int) bool {
 func TestSearchAgainstAllOrders(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	name := func(n int) string { return strings.Replace(fmt.Sprint(n), "0", "null", 1) }
-	seen := make(map[bool]int)
+	seen, refuted := make(map[bool]int), 0
 	for range checkertest.Histories(t, 2000) {
 		processes := make([][]call, 3)
 		var text strings.Builder
@@ -76,6 +77,12 @@ func TestSearchAgainstAllOrders(t *testing.T) {
 		}
 		want := anyOrder(processes, map[string]int{})
 		seen[want]++
+		b := breach.New(sequentialGuarantees...)
+		if in.addUnexplained(b); b.Settle(new(verdict.Result)) {
+			if refuted++; want {
+				t.Fatalf("one pass refutes a history that has an order:\n%s", &text)
+			}
+		}
 		if got := in.extend(t.Context()); got != want {
 			t.Fatalf("found an order: %t, want %t:\n%s", got, want, &text)
 		}
@@ -83,7 +90,20 @@ func TestSearchAgainstAllOrders(t *testing.T) {
 			t.Fatalf("%s:\n%s", checkertest.Render(got), &text)
 		}
 	}
-	if seen[true] < 100 || seen[false] < 100 {
-		t.Errorf("too one-sided: %v", seen)
+	if seen[true] < 100 || seen[false] < 100 || refuted < 100 {
+		t.Errorf("too one-sided: %v, and %d refuted in one pass", seen, refuted)
+	}
+}
+
+// TestAViolationBehindTheBudget changes the last read of a history whose search gives up.
+func TestAViolationBehindTheBudget(t *testing.T) {
+	h := checkertest.Draw(rand.New(rand.NewPCG(1, 2)), checkertest.Shape{Operations: 300, Clients: 5, Values: 3})
+	last := len(h) - 1
+	for h[last].F != "read" {
+		last--
+	}
+	h[last].Value = checkertest.Number(0)
+	if r := (Sequential{Steps: -300}).Check(t.Context(), h); r.Verdict != verdict.Invalid || !strings.Contains(r.Summary, "no write can have stored") {
+		t.Error(checkertest.Render(r))
 	}
 }
