@@ -144,6 +144,7 @@ type Run struct {
 	Storage      Storage        // zero unless some roles are exempt
 	Requests     []RequestCount // empty unless faults have waited for requests
 	Narrowed     []Narrowing    // empty unless the test has a plan
+	Silence      Silence        // zero unless a client program left requests without a response
 	Replays      *Replays       // nil: the run was never replayed
 	Branches     Branches       // nil: the run was never branched
 	Activities   []Activity     // empty unless the run is a Sibling
@@ -210,6 +211,9 @@ func (r *Run) readAsked() {
 	}
 	if _, err := os.Stat(filepath.Join(r.Dir, NarrowedFile)); !errors.Is(err, fs.ErrNotExist) {
 		r.readJSON(NarrowedFile, &r.Narrowed)
+	}
+	if _, err := os.Stat(filepath.Join(r.Dir, SilenceFile)); !errors.Is(err, fs.ErrNotExist) {
+		r.readJSON(SilenceFile, &r.Silence)
 	}
 }
 

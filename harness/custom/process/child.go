@@ -62,9 +62,11 @@ type child struct {
 	ended    chan struct{} // closed when it has been reaped
 	answered atomic.Bool   // whether it has ever responded
 	lingers  atomic.Bool   // whether it kept running after its input was closed
-	mu       sync.Mutex
-	reaped   bool // whether it may have been reaped
-	dead     bool // whether kill was the cause of its exit
+	// whether its input was closed while it had a request
+	dismissed atomic.Bool
+	mu        sync.Mutex
+	reaped    bool // whether it may have been reaped
+	dead      bool // whether kill was the cause of its exit
 }
 
 // threads starts processes on a thread that never exits. The kernel sends the parent-death signal
@@ -195,12 +197,25 @@ func (c *child) close() {
 // errUnread reports that the process did not read an operation, and never will.
 var errUnread = errors.New("the operation was not read")
 
-// exchange writes a line and returns the process's next line, which is valid until the next call.
-// On failure it kills the process, unless ctx expired while the process was still starting, in
-// which case it can be used again.
-func (c *child) exchange(ctx context.Context, line []byte) ([]byte, error) {
+// errIdle reports that a process without a response seemed to be waiting for its next request.
+var errIdle = errors.New("the process exited as soon as its input was closed")
+
+// A request is a line for a process.
+type request struct {
+	line     []byte
+	last     bool          // the input ends behind it
+	exitTime time.Duration // how long the process takes to exit if it is idle
+}
+
+// exchange writes a request and returns the process's next line, which is valid until the next
+// call. On failure it kills the process, unless ctx expired while the process was still starting,
+// in which case it can be used again.
+func (c *child) exchange(ctx context.Context, r request) ([]byte, error) {
 	stop := context.AfterFunc(ctx, c.interrupt)
-	written, err := c.in.Write(line)
+	written, err := c.in.Write(r.line)
+	if r.last {
+		c.dismiss()
+	}
 	var answer []byte
 	if err == nil {
 		answer, err = c.readLine()
@@ -216,7 +231,10 @@ func (c *child) exchange(ctx context.Context, line []byte) ([]byte, error) {
 	}
 	returned := c.takeBack(written)
 	starting := ctx.Err() != nil && !c.asked && len(answer) == 0 && time.Since(c.started) < startTime
-	if returned < written || !starting {
+	if returned == 0 && written == len(r.line) && len(answer) == 0 && ctx.Err() != nil && !r.last && c.exitsSilently(r.exitTime) {
+		err = errIdle
+	}
+	if returned < written || !starting || r.last {
 		c.kill()
 		<-c.ended
 		returned += c.takeBack(written - returned)
@@ -226,6 +244,22 @@ func (c *child) exchange(ctx context.Context, line []byte) ([]byte, error) {
 	}
 	c.asked = true
 	return answer, err
+}
+
+// dismiss closes the input of a process that has a request.
+func (c *child) dismiss() {
+	c.dismissed.Store(true)
+	c.in.Close()
+}
+
+// exitsSilently closes the input of a running process. It reports whether the process then exits in
+// time, with the code 0 and without any output.
+func (c *child) exitsSilently(within time.Duration) bool {
+	if !c.runs() {
+		return false
+	}
+	c.dismiss()
+	return sched.WaitFor(context.Background(), c.ended, within) && c.cmd.ProcessState.Success() && c.lines.Buffered() == 0 && unread(c.raw) == 0
 }
 
 // interrupt makes exchange return.

@@ -27,8 +27,22 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	c.line = appendRequest(c.line[:0], op)
 	log := exchange.From(ctx)
 	log.Sent(strings.TrimSpace(exchange.Head(c.line)))
-	line, err := c.child.exchange(ctx, c.line)
+	silence := &c.pool.driver.silence
+	control := !c.child.asked && op.F != view && op.F != setup && silence.takeControl()
+	if control {
+		defer c.drop()
+	}
+	line, err := c.child.exchange(ctx, request{line: c.line, last: control, exitTime: silence.patience()})
 	log.Received(exchange.Head(line))
+	switch {
+	case errors.Is(err, errIdle) && op.F != view:
+		silence.suspect(op.F)
+	case !control || err == nil:
+	case errors.Is(err, errUnread) || ctx.Err() != nil:
+		silence.noteControl(false)
+	default:
+		return nil, errors.New("the client exited without a response once its input was closed")
+	}
 	if err != nil {
 		return nil, c.lost(ctx, line, err)
 	}
@@ -41,6 +55,9 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 	}
 	if !c.child.answered.Swap(true) {
 		c.pool.works()
+	}
+	if control {
+		silence.noteControl(a.Type == "ok" || a.Type == "mismatch")
 	}
 	log.ServedBy(a.Node)
 	return a.outcome(op, c.pool.driver.refuses)

@@ -65,6 +65,7 @@ type Driver struct {
 	views map[string]*viewer
 
 	trouble trouble
+	silence silence
 }
 
 // New returns the driver for a system file with a client program. It fails if the program does not
@@ -141,6 +142,7 @@ func (d *Driver) Assist(dir string, all []harness.Node, t history.Test) (end fun
 	d.stock = stockFor(t, len(all))
 	d.pools, d.views = make(map[string]*pool), make(map[string]*viewer)
 	d.trouble.reset()
+	d.silence.reset(filepath.Join(dir, history.SilenceFile))
 	return d.end, nil
 }
 
@@ -158,7 +160,7 @@ func (d *Driver) end() error {
 		ending.Go(p.close)
 	}
 	ending.Wait()
-	return errors.Join(d.guard.close(), d.trouble.err())
+	return errors.Join(d.guard.close(), d.trouble.err(), d.silence.failure())
 }
 
 // environment returns the variables that all processes have.

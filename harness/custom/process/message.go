@@ -1,11 +1,13 @@
 package process
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
+	"unicode/utf8"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -31,8 +33,10 @@ func appendRequest(line []byte, op history.Op) []byte {
 type answer struct {
 	Type  string          `json:"type"`
 	Value json.RawMessage `json:"value"`
-	Error string          `json:"error"`
-	Node  string          `json:"node"` // the node that served it, if the client was redirected
+	// the value as the store has returned it, from a client that cannot tell whether that is JSON
+	Base64 *[]byte `json:"base64"`
+	Error  string  `json:"error"`
+	Node   string  `json:"node"` // the node that served it, if the client was redirected
 }
 
 // telling lists the functions whose response carries a result. A client that forgets the value must
@@ -48,6 +52,9 @@ func parse(line []byte, f string) (a answer, err error) {
 	if err := json.Unmarshal(line, &a); err != nil {
 		return a, errors.New("which is not a JSON object; use standard output only for responses, and standard error for everything else")
 	}
+	if a.Base64 != nil {
+		a.Value = valueOf(*a.Base64)
+	}
 	switch a.Type {
 	case "ok":
 		if a.Value == nil && slices.Contains(telling, f) {
@@ -58,6 +65,17 @@ func parse(line []byte, f string) (a answer, err error) {
 		return a, fmt.Errorf(`whose "type" is %q: must be ok, fail, mismatch or info`, a.Type)
 	}
 	return a, nil
+}
+
+// valueOf returns the JSON value in some bytes. If they are damaged, it returns a string that no
+// workload writes.
+func valueOf(stored []byte) json.RawMessage {
+	var compact bytes.Buffer
+	if utf8.Valid(stored) && json.Compact(&compact, stored) == nil {
+		return compact.Bytes()
+	}
+	quoted, _ := json.Marshal("not JSON: " + string(stored)) // cannot fail for a string
+	return quoted
 }
 
 // outcome converts a response into the result of Invoke.

@@ -129,7 +129,7 @@ func (p *pool) ended(c *child) {
 	if c.lingers.Load() {
 		p.driver.trouble.add(errors.New("did not exit when its input was closed"))
 	}
-	if c.answered.Load() || c.killed() {
+	if c.answered.Load() || c.killed() || c.dismissed.Load() {
 		return
 	}
 	words := c.lastWords()
@@ -224,7 +224,10 @@ func (p *pool) giveBack(c *child) {
 		return
 	}
 	go func() {
-		c.part(p.driver.stopTime)
+		idle, began := c.runs() && c.answered.Load() && !c.dismissed.Load(), time.Now()
+		if c.part(p.driver.stopTime); idle && !c.killed() {
+			p.driver.silence.noteExit(time.Since(began))
+		}
 		p.fill()
 	}()
 }

@@ -1,6 +1,9 @@
 package clientcheck
 
 import (
+	"context"
+	"encoding/hex"
+	"encoding/json"
 	"io"
 	"net"
 	"net/http"
@@ -10,10 +13,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"rift/checker"
+	"rift/checker/linear"
 	"rift/harness"
 	"rift/harness/custom"
 	"rift/harness/history"
@@ -26,6 +32,8 @@ type store struct {
 	mu   sync.Mutex
 	keys map[string]string
 	flaw string
+
+	damaged string // what reads return with the flaw "damage"
 }
 
 func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -38,6 +46,8 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, "0")
 	case r.Method == http.MethodGet && !found:
 		http.NotFound(w, r)
+	case r.Method == http.MethodGet && s.flaw == "damage":
+		_, _ = io.WriteString(w, s.damaged)
 	case r.Method == http.MethodGet && s.flaw == "list":
 		_, _ = io.WriteString(w, "["+value+"]")
 	case r.Method == http.MethodGet:
@@ -132,13 +142,94 @@ func TestExamples(t *testing.T) {
 		},
 	} {
 		t.Run(language, func(t *testing.T) {
-			wrong, serves := try(t, &store{keys: make(map[string]string)}, systemfile.Client{
-				Command: command(t), Functions: []string{"read", "write", "cas"},
-			})
+			client := systemfile.Client{Command: command(t), Functions: []string{"read", "write", "cas"}}
+			checkDamage(t, client)
+			wrong, serves := try(t, &store{keys: make(map[string]string)}, client)
 			if len(wrong) > 0 || !slices.Contains(serves, "register") {
 				t.Errorf("it serves %q; wrong: %q", serves, wrong)
 			}
 		})
+	}
+}
+
+// damages lists values as they were written, and what a store may make of each.
+var damages = []struct{ written, returned string }{
+	{`3`, "#garbage#"},
+	{`3`, ""},
+	{`""`, ""},
+	{`3`, "3\x00"},
+	{`3`, "3\n4"},
+	{`3`, "NaN"},
+	{`3`, "\xff\xfe"},
+	{`3`, `3,"x":1`},
+	{`3`, "3}\n{\"type\":\"ok\""},
+	{`3`, strings.Repeat("\\n ", 100)},
+	{`"abc"`, `abc`},
+	{`"abc"`, `"abc`},
+	{`"abc"`, "\"ab\xffc\""},
+}
+
+// checkDamage checks that a client's read of a damaged value is a violation, unlike one of a value
+// that is only formatted differently.
+func checkDamage(t *testing.T, c systemfile.Client) {
+	s := &store{keys: make(map[string]string), flaw: "damage"}
+	server := httptest.NewServer(s)
+	defer server.Close()
+	client := open(t, c, server.Listener.Addr())
+	verdictOf := func(written, returned string) checker.Result {
+		s.mu.Lock()
+		s.damaged = returned
+		s.mu.Unlock()
+		var h history.History
+		for _, op := range []history.Op{{F: "write", Key: "k", Value: []byte(written)}, {F: "read", Key: "k"}} {
+			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			defer cancel()
+			done, err := op, error(nil)
+			if done.Value, err = client.Invoke(ctx, op); err != nil {
+				t.Fatalf("%s, which the store returns as %q: %v", op.F, returned, err)
+			}
+			op.Type, op.Index, done.Type, done.Index = history.Invoke, len(h), history.OK, len(h)+1
+			h = append(h, op, done)
+		}
+		return checker.Linearizable{Model: linear.Register()}.Check(t.Context(), h)
+	}
+	for _, d := range damages {
+		if r := verdictOf(d.written, d.returned); r.Verdict != checker.Invalid {
+			t.Errorf("a read of %q after a write of %s: %s", d.returned, d.written, r.Summary)
+		}
+	}
+	if r := verdictOf(`[1,"ü"]`, "[1,\n \"ü\"]\n"); r.Verdict != checker.Valid {
+		t.Errorf("a read of an indented value: %s", r.Summary)
+	}
+}
+
+// TestBuiltInClientsKeepDamage gives the same values to the clients of the built-in systems, whose
+// servers are too large for a test.
+func TestBuiltInClientsKeepDamage(t *testing.T) {
+	need.Full(t)
+	scripts, _ := filepath.Glob("../../../../internal/systemfile/builtin/systems/*.py")
+	if len(scripts) == 0 {
+		t.Fatal("there are no clients")
+	}
+	const parseAll = `import json, runpy, sys
+parse = runpy.run_path(sys.argv[1])["parse"]
+for value in sys.argv[2:]:
+    print(json.dumps(parse(bytes.fromhex(value).decode(errors="replace"))))`
+	for _, script := range scripts {
+		args := []string{"-c", parseAll, script}
+		for _, d := range damages {
+			args = append(args, hex.EncodeToString([]byte(d.returned)))
+		}
+		out, err := exec.Command(need.Program(t, "python3"), args...).CombinedOutput()
+		values := strings.Split(strings.TrimSpace(string(out)), "\n")
+		if err != nil || len(values) != len(damages) {
+			t.Fatalf("%s: %v: %s", script, err, out)
+		}
+		for i, d := range damages {
+			if !json.Valid([]byte(values[i])) || values[i] == d.written || values[i] == "null" {
+				t.Errorf("%s reads %q as %s", script, d.returned, values[i])
+			}
+		}
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 
 // causes lists the checkers whose unknown verdict probably explains those of the others, most
 // likely first. For example, a cluster that does not recover also fails its final reads.
-var causes = []string{"recovery", "node-logs", "final-reads", "failover"}
+var causes = []string{clientChecker, "recovery", "node-logs", "final-reads", "failover"}
 
 // explainUnknown sets the reason of an unknown report to its most likely cause, followed by the
 // most likely fix.

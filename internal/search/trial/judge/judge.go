@@ -101,7 +101,7 @@ func checkStore(ctx context.Context, r *history.Run, w workloads.Workload, notes
 				strings.Join(never, "; ")))
 		}
 	}
-	report := checker.NewReport(append(withFailovers(r, results), checkPlan(r)...), append(notes, r.Problems...))
+	report := checker.NewReport(slices.Concat(withFailovers(r, results), checkSilence(r), checkPlan(r)), append(notes, r.Problems...))
 	report.Suspicions = append(observed.Suspicions, majoritySuspicions(ctx, r, h)...)
 	explainUnknown(r, &report)
 	addSweepExtent(r, &report)

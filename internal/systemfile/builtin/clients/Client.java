@@ -1,6 +1,7 @@
 import java.io.*;
 import java.net.*;
 import java.net.http.*;
+import java.util.Base64;
 import java.util.regex.*;
 
 /** A Rift client for a store that serves GET and PUT /key/NAME. */
@@ -22,9 +23,9 @@ class Client {
         } else {
             return result("fail", "unknown function " + f);
         }
-        HttpResponse<String> got;
+        HttpResponse<byte[]> got;
         try {
-            got = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+            got = http.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
         } catch (ConnectException e) {
             return result("fail", "connect: " + e.getMessage()); // nothing was sent
         } catch (IOException e) {
@@ -32,10 +33,12 @@ class Client {
         }
         int status = got.statusCode();
         if (f.equals("read") && status == 404) return "{\"type\":\"ok\",\"value\":null}";
-        if (f.equals("read") && status == 200) return "{\"type\":\"ok\",\"value\":" + got.body() + "}";
+        if (f.equals("read") && status < 300) { // Rift parses the value, and reports a damaged one
+            return "{\"type\":\"ok\",\"base64\":\"" + Base64.getEncoder().encodeToString(got.body()) + "\"}";
+        }
         if (f.equals("cas") && status == 412) return "{\"type\":\"mismatch\"}";
         if (status < 300) return "{\"type\":\"ok\"}";
-        return result("info", status + " " + got.body());
+        return result("info", status + " " + new String(got.body()));
     }
 
     static String result(String type, String error) {

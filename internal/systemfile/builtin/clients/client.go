@@ -5,12 +5,22 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"log"
 	"net"
 	"net/http"
 	"os"
 	"runtime"
 	"strings"
+	"unicode/utf8"
 )
+
+// parse returns a stored value. A damaged one becomes a string, so that Rift reports it.
+func parse(text []byte) any {
+	if !json.Valid(text) || !utf8.Valid(text) {
+		return "not JSON: " + string(text)
+	}
+	return json.RawMessage(text)
+}
 
 func operate(f, key string, value json.RawMessage) map[string]any {
 	method, header := "PUT", http.Header{}
@@ -35,8 +45,8 @@ func operate(f, key string, value json.RawMessage) map[string]any {
 	defer got.Body.Close()
 	text, err := io.ReadAll(got.Body)
 	switch {
-	case err == nil && f == "read" && got.StatusCode == 200:
-		return map[string]any{"type": "ok", "value": json.RawMessage(text)}
+	case err == nil && f == "read" && got.StatusCode < 300:
+		return map[string]any{"type": "ok", "value": parse(text)}
 	case err == nil && f == "read" && got.StatusCode == 404:
 		return map[string]any{"type": "ok", "value": nil}
 	case f != "read" && got.StatusCode < 300:
@@ -54,6 +64,8 @@ func main() {
 		Value  json.RawMessage
 	}
 	for in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout); in.Decode(&op) == nil; {
-		out.Encode(operate(op.F, op.Key, op.Value))
+		if err := out.Encode(operate(op.F, op.Key, op.Value)); err != nil {
+			log.Fatal(err)
+		}
 	}
 }

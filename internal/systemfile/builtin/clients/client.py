@@ -11,7 +11,17 @@ connection = http.client.HTTPConnection(os.environ["ADDRESS"])
 def request(method, key, body=None, headers={}):
     connection.request(method, "/key/" + key, body, headers)
     response = connection.getresponse()
-    return response.status, response.read().decode()
+    return response.status, response.read().decode(errors="replace")
+
+
+def parse(text):
+    """Returns a stored value. A damaged one becomes a string, so that Rift reports it."""
+    try:
+        value = json.loads(text)
+        json.dumps(value, allow_nan=False)  # Python accepts NaN, but JSON does not
+        return value
+    except ValueError:
+        return "not JSON: " + text
 
 
 def operate(f, key, value=None):
@@ -19,8 +29,8 @@ def operate(f, key, value=None):
         status, text = request("GET", key)
         if status == 404:
             return {"type": "ok", "value": None}
-        if status == 200:
-            return {"type": "ok", "value": json.loads(text)}
+        if status < 300:
+            return {"type": "ok", "value": parse(text)}
     elif f == "write":
         status, text = request("PUT", key, json.dumps(value))
     elif f == "cas":

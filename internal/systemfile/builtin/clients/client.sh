@@ -1,14 +1,12 @@
 #!/bin/sh
-# A Rift client for a store that serves GET and PUT /key/NAME. It needs curl.
+# A Rift client for a store that serves GET and PUT /key/NAME. It needs curl and base64.
 
-# request sends one request, and sets status and text from the response.
+# request sends one request, and sets exit, status and text from the response. A variable would
+# drop null bytes, so they become other control characters.
 request() {
-  text=$(curl -s -w '\n%{http_code}' "$@" "http://$ADDRESS/key/$key")
-  exit=$?
-  status=${text##*
-}
-  text=${text%
-*}
+  text=$({ curl -s -w ' %{http_code}' "$@" "http://$ADDRESS/key/$key"; echo " $?"; } | LC_ALL=C tr '\000' '\001')
+  exit=${text##* } text=${text% *}
+  status=${text##* } text=${text% *}
 }
 
 while read -r op; do
@@ -28,7 +26,8 @@ while read -r op; do
   esac
   case $exit-$f-$status in
   7-*) echo '{"type":"fail","error":"no connection"}' ;; # nothing was sent
-  0-read-200) echo "{\"type\":\"ok\",\"value\":$text}" ;;
+  0-read-2??) # Rift parses the value, and reports a damaged one
+    echo "{\"type\":\"ok\",\"base64\":\"$(printf %s "$text" | base64 | tr -d '\n')\"}" ;;
   0-read-404) echo '{"type":"ok","value":null}' ;;
   0-*-20[0-9]) echo '{"type":"ok"}' ;;
   0-cas-412) echo '{"type":"mismatch"}' ;;

@@ -16,6 +16,16 @@ class Empty(Exception):
     """A consumer had no message to deliver. It may lag behind its stream, so that proves nothing."""
 
 
+def parse(text):
+    """Returns a stored value. A damaged one becomes a string, so that Rift reports it."""
+    try:
+        value = json.loads(text)
+        json.dumps(value, allow_nan=False)  # Python accepts NaN, but JSON does not
+        return value
+    except ValueError:
+        return "not JSON: " + text
+
+
 class Connection:
     def __init__(self):
         host, port = os.environ["ADDRESS"].rsplit(":", 1)
@@ -42,7 +52,7 @@ class Connection:
             if words[0] == "PING":
                 self.send("PONG")
             elif words[0] in ("MSG", "HMSG"):
-                data = self.lines.read(int(words[-1]) + 2)[:-2].decode()
+                data = self.lines.read(int(words[-1]) + 2)[:-2].decode(errors="replace")
                 headers = int(words[-2]) if words[0] == "HMSG" else 0
                 return words[1], words[3], data[:headers], data[headers:]
 
@@ -75,7 +85,7 @@ class Connection:
             in_stream, in_consumer = map(int, reply.split(".")[-4:-2])
             if in_consumer != (delivered := delivered + 1):  # without acknowledgements, it may skip
                 raise RuntimeError("a delivery was lost")
-            values += [json.loads(data)] if data else []
+            values += [parse(data)] if data else []
             if in_stream >= last:
                 self.publish(f"$JS.API.CONSUMER.DELETE.{STREAM}.{name}", "")
                 return values
@@ -104,7 +114,7 @@ class Connection:
         last, values, idle = self.request("work." + queue)["seq"], [], 0
         while True:
             while (data := self.dequeue(queue, wait=0.2)) is not None:
-                values, idle = values + ([json.loads(data)] if data else []), 0
+                values, idle = values + ([parse(data)] if data else []), 0
             state = self.request(f"$JS.API.CONSUMER.INFO.{queue}.worker")
             idle = idle + 1 if state["delivered"]["stream_seq"] >= last else 0
             # A pending message is delivered again after a second. After ten, it never will be.
@@ -132,7 +142,7 @@ def invoke(nats, f, key, value):
     elif f == "dequeue":
         if not (data := nats.dequeue(key)):
             raise Empty("no message is ready")
-        return json.loads(data)
+        return parse(data)
     elif f == "drain":
         return nats.drain(key)
     elif f == "setup":

@@ -30,6 +30,16 @@ def method(name, arguments):
     return frame(METHOD, struct.pack(">HH", *name) + arguments, 0 if name[0] == 10 else 1)
 
 
+def parse(text):
+    """Returns a stored value. A damaged one becomes a string, so that Rift reports it."""
+    try:
+        value = json.loads(text)
+        json.dumps(value, allow_nan=False)  # Python accepts NaN, but JSON does not
+        return value
+    except ValueError:
+        return "not JSON: " + text
+
+
 class Connection:
     def __init__(self):
         host, port = os.environ["ADDRESS"].rsplit(":", 1)
@@ -75,8 +85,10 @@ class Connection:
         name, arguments = self.call(method(GET, b"\0\0" + short(queue) + b"\0"))
         if name != GET_OK:
             return None
-        self.receive()  # the header
-        value = json.loads(self.receive())
+        size, body = struct.unpack(">Q", self.receive()[4:12])[0], b""
+        while len(body) < size:
+            body += self.receive()
+        value = parse(body.decode(errors="replace"))
         self.socket.sendall(method(ACK, arguments[:8] + b"\0"))
         return value
 

@@ -13,6 +13,16 @@ def text(data):
     return struct.pack(">i", len(data)) + data
 
 
+def parse(text):
+    """Returns a stored value. A damaged one becomes a string, so that Rift reports it."""
+    try:
+        value = json.loads(text)
+        json.dumps(value, allow_nan=False)  # Python accepts NaN, but JSON does not
+        return value
+    except ValueError:
+        return "not JSON: " + text
+
+
 class Connection:
     def __init__(self):
         host, port = os.environ["ADDRESS"].rsplit(":", 1)
@@ -43,8 +53,8 @@ class Connection:
             return None, -1
         if code:
             raise ConnectionError(f"ZooKeeper's error {code}")
-        size = struct.unpack(">i", answer[:4])[0]
-        return json.loads(answer[4:4 + size]), struct.unpack(">i", answer[36 + size:40 + size])[0]
+        size = max(0, struct.unpack(">i", answer[:4])[0])  # -1 if the znode has no data
+        return parse(answer[4:4 + size].decode(errors="replace")), struct.unpack(">i", answer[36 + size:40 + size])[0]
 
     def put(self, path, value, version):
         """Writes a znode if it has the given version (-1 matches any). Returns an error code."""
