@@ -39,6 +39,7 @@ func (s *System) Prepare(ctx context.Context, all []harness.Node, hosts harness.
 	if err := s.Form(ctx, all); err != nil {
 		return err
 	}
+	s.learnMissing(ctx, clients, t)
 	s.findRefusals(ctx, clients)
 	s.update(func(p *progress) { p.running = true })
 	return s.awaitMembers(ctx, clients)

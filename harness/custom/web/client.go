@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -56,8 +57,8 @@ func (c *client) Invoke(ctx context.Context, op history.Op) (json.RawMessage, er
 		return nil, err
 	}
 	if r.tells() {
-		value, err := r.read(a, values)
-		if err != nil {
+		value, err := c.valueIn(r, a, values)
+		if err != nil && !errors.As(err, new(unrecognizedError)) {
 			err = ops.Misconfigured{Err: err, Fix: "check `value:` in " + r.field(), Doubtful: true}
 		}
 		return value, r.harmless(err)
@@ -115,7 +116,7 @@ func (c *client) look(ctx context.Context, expected json.RawMessage, values map[
 	if err != nil {
 		return ops.ChangedNothing(err)
 	}
-	value, err := r.read(a, values)
+	value, err := c.valueIn(r, a, values)
 	if err != nil {
 		return ops.ChangedNothing(err)
 	}

@@ -38,6 +38,8 @@ type Driver struct {
 
 	parsed sync.Map // the results of requests, by their options
 	ids    sync.Map // the names of nodes, by the IDs in their views
+
+	responses sync.Map // a *knownResponses for each function
 }
 
 // New returns the driver for a system file with an http or grpc field.
@@ -62,6 +64,7 @@ func (d *Driver) Locate(nodes directory.Directory) { d.nodes = nodes }
 
 // Assist gives the driver the nodes to which redirects may lead, unless Locate already has.
 func (d *Driver) Assist(_ string, all []harness.Node, _ history.Test) (end func() error, err error) {
+	d.responses.Clear()
 	if d.nodes == nil {
 		for _, n := range all {
 			d.nodes = append(d.nodes, directory.Entry{Node: n})

@@ -128,11 +128,8 @@ func (r *request) fill(values map[string]string) attempt.Request {
 
 // read returns the value in a response: null, or no elements, if there is none.
 func (r *request) read(a response, values map[string]string) (json.RawMessage, error) {
-	none := json.RawMessage("null")
-	if r.function == "list" || r.function == "drain" {
-		none = json.RawMessage("[]")
-	}
-	if a.negative || matchesBody(r.missing, a.body) {
+	none := r.none()
+	if r.isNegative(a) {
 		return none, nil
 	}
 	if r.Value == "" && r.Encoding == "" {
@@ -157,6 +154,17 @@ func (r *request) read(a response, values map[string]string) (json.RawMessage, e
 	}
 	return orNone(found, none), nil
 }
+
+// none returns the function's result if nothing is stored.
+func (r *request) none() json.RawMessage {
+	if r.function == "list" || r.function == "drain" {
+		return json.RawMessage("[]")
+	}
+	return json.RawMessage("null")
+}
+
+// isNegative reports whether a response has a status or a message that means a missing key.
+func (r *request) isNegative(a response) bool { return a.negative || matchesBody(r.missing, a.body) }
 
 func orNone(value, none json.RawMessage) json.RawMessage {
 	if string(value) == "null" {

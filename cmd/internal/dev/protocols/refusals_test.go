@@ -21,7 +21,7 @@ service KV { rpc Get(Request) returns (Response); rpc Put(Request) returns (Resp
 message Request { string value = 1; string key = 2; }
 message Response { string value = 1; bool success = 2; }`)
 	p.rift(0, "client kv.yaml --check --cluster sim", "warning: grpc.read ignores .success", "`success: {.success: true}`")
-	p.rift(1, run)
+	p.rift(0, run)
 	p.write("kv.yaml", strings.Replace(file, "value: .value", "value: .value, success: {.success: true}", 1))
 	p.rift(0, run)
 }
