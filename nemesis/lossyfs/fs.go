@@ -22,6 +22,7 @@ type FS struct {
 	options      Options
 	faults       injector
 	points       points
+	syncs        syncCounter
 	stopWatchdog func()
 	beforeLoss   func(Loss) Loss // see BeforeLoss; may be nil
 
@@ -76,7 +77,7 @@ func (f *FS) Remount() error {
 	if err != nil {
 		return fmt.Errorf("mount %s: %w", f.options.Mountpoint, err)
 	}
-	if f.Intercepted() {
+	if v.syncs = &f.syncs; f.Intercepted() {
 		v.intercept(&f.points)
 	} else if err := v.mount(&f.points); err != nil {
 		return errors.Join(fmt.Errorf("mount %s: %w", f.options.Mountpoint, err), v.close())
@@ -102,6 +103,7 @@ func (f *FS) Close() error {
 	f.faults.clear()
 	f.points.clear()
 	defer f.stopFiltering()
+	defer f.syncs.replace(nil)
 	f.life.Lock()
 	defer f.life.Unlock()
 	if f.aside == nil {

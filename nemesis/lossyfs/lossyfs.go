@@ -34,9 +34,10 @@
 // with directory changes.
 //
 // Modes, owners and times are durable at once. O_SYNC and O_DSYNC work, but sync(2) and syncfs(2)
-// need [FS.FilterCalls]. After a failed fsync, the pages count as clean though they were not
-// written, as on Linux. A later fsync succeeds, but the pages are still lost unless they were
-// written again. A read with O_DIRECT or after POSIX_FADV_DONTNEED returns their old content.
+// need [FS.FilterCalls] or [FS.CountSyncs]. After a failed fsync, the pages count as clean though
+// they were not written, as on Linux. A later fsync succeeds, but the pages are still lost unless
+// they were written again. A read with O_DIRECT or after POSIX_FADV_DONTNEED returns their old
+// content.
 //
 // The simulation uses the same models for its disks. For unmodified programs it uses this file
 // system itself, without FUSE: see [Intercept].

@@ -40,6 +40,7 @@ func (f *FS) PowerFailKeeping(patterns []string, how Loss, r *rand.Rand) (Lost, 
 	if err := v.abort(); err != nil {
 		return Lost{}, fmt.Errorf("cut the power of %s: %w", f.options.Mountpoint, err)
 	}
+	v.syncs.catchUp(v)
 	unseen := v.noteMapped()
 	if v.expire(f.options.now()); f.beforeLoss != nil {
 		how = f.beforeLoss(how)

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"rift/harness/need"
 )
 
 func TestSync(t *testing.T) {
@@ -63,6 +65,29 @@ func TestSyncfsPersistsOnlyItsFileSystem(t *testing.T) {
 		failPower(t, f)
 		if got, _ := os.ReadFile(f.at("file")); string(got) != want {
 			t.Errorf("after a sync of %s, the file has %q, want %q", target, got, want)
+		}
+	}
+}
+
+// TestCountedSyncsPersistWhatCameBefore has a process that is already running, as in a container.
+func TestCountedSyncsPersistWhatCameBefore(t *testing.T) {
+	for script, want := range map[string]string{
+		`echo kept >"$0"; sync -f "$0"`:                   "kept\n",
+		`echo kept >"$0"; sync -f "$0"; echo lost >>"$0"`: "kept\n",
+		`sync -f "${0%/*}"; echo lost >"$0"`:              "",
+		`echo lost >"$0"`:                                 "",
+	} {
+		f := mount(t, Options{})
+		cmd := exec.Command("sh", "-c", "read -r line; "+script, f.at("file"))
+		input, _ := cmd.StdinPipe() // it fails only after the start
+		checkError(t, "start", cmd.Start(), nil)
+		err := f.CountSyncs(cmd.Process.Pid)
+		input.Close()
+		checkError(t, script, cmd.Wait(), nil)
+		need.Kernel(t, err)
+		failPower(t, f)
+		if got, _ := os.ReadFile(f.at("file")); string(got) != want {
+			t.Errorf("after %s, the file has %q, want %q", script, got, want)
 		}
 	}
 }

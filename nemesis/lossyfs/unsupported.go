@@ -41,6 +41,9 @@ func (f *FS) Close() error { return nil }
 // FilterCalls fails on this platform.
 func (f *FS) FilterCalls() error { return errLinux }
 
+// CountSyncs fails on this platform.
+func (f *FS) CountSyncs(int) error { return errLinux }
+
 // Sync fails.
 func (f *FS) Sync() error { return errLinux }
 

@@ -24,6 +24,7 @@ type volume struct {
 	fuse.RawFileSystem // answers ENOSYS to every request that has no method here
 	options            *Options
 	faults             *injector
+	syncs              *syncCounter
 	aside              *os.File
 	root               *node
 	device             uint64         // of the backing directory

@@ -55,6 +55,9 @@ func (c *fileCall) killed() bool {
 
 // pass makes a call, between its two points.
 func (w *watched) pass(c fileCall, do func() fuse.Status) fuse.Status {
+	if c.name != CallRead {
+		w.syncs.catchUp(w.volume)
+	}
 	if !w.points.watches(c.caller) {
 		return do()
 	}

@@ -82,6 +82,7 @@ type node struct {
 	launch  host.Launch
 	wiped   bool
 	started bool // whether it has ever been started
+	warned  bool // whether the log says that its calls of sync have no effect
 	// restarts it during setup; may be nil
 	supervisor *supervisor
 	first      bool // whether the container is that of launch.First
@@ -206,6 +207,12 @@ func (d *Hosts) start(ctx context.Context, n *node) error {
 	p, err := d.firstProcess(ctx, n)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", node, err)
+	}
+	if disk := d.disks.Of(node); disk != nil {
+		if err := disk.CountSyncs(p.PID); err != nil && !n.warned {
+			n.warned = true
+			d.log.Warn("sync and syncfs will have no effect; test a store that uses them with --cluster local, or in the simulation", "node", node, "error", err)
+		}
 	}
 	group, err := cgroup.OfProcess(p.PID, id)
 	if err != nil {
