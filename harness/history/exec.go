@@ -123,6 +123,9 @@ type Execution struct {
 	Calls []ExecCall `json:"calls,omitempty"`
 	// it made more calls than that
 	More bool `json:"more,omitempty"`
+	// the first few files that a command with a check has changed outside its lossy disk, where no
+	// crash affects them; left out for a command with faults
+	Elsewhere []string `json:"elsewhere,omitempty"`
 	// what was not durable at its end
 	Unsynced Unsynced `json:"unsynced,omitzero"`
 }

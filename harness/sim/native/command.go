@@ -238,6 +238,10 @@ func (c *commandRun) execute(ctx context.Context, s step) (history.Execution, er
 	if !e.Check {
 		e.Printed = lastLine(c.printed.Bytes())
 	}
+	if elsewhere := c.machine.TakeChangedElsewhere(); !e.Check && len(c.supervisor.Faults) == 0 {
+		const limit = 10
+		e.Elsewhere = elsewhere[:min(len(elsewhere), limit)]
+	}
 	c.running, c.executions = nil, append(c.executions, e)
 	return e, err
 }

@@ -63,7 +63,7 @@ func (r *commandRecording) finish(c *commandRun, e history.Execution) {
 	} else if e.More { // it has missed the calls in between
 		r.moments[len(r.moments)-1].Moment = nil
 	}
-	e.Calls, e.More = nil, false
+	e.Calls, e.More, e.Elsewhere = nil, false, nil
 	r.recorder, r.printed, r.whole = nil, c.printed.Bytes(), e
 }
 

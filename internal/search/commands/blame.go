@@ -22,7 +22,7 @@ const maxNamed = 5
 
 // sortOut decides what each failure in some samples means. A test that has also passed is flaky,
 // and one that fails outside the simulation too is broken. Both get a run that shows it. Any other
-// is excused only if there is evidence against the simulation.
+// has no result, so the soak cannot pass, even if there is evidence against the simulation.
 func (s *surveyor) sortOut(ctx context.Context, all samples, outside *outsideRun) (unexplained bool, _ error) {
 	e, always := *all[0].test.Exec, all.neverPassed()
 	for _, name := range always {
@@ -41,8 +41,7 @@ func (s *surveyor) sortOut(ctx context.Context, all samples, outside *outsideRun
 		case outside.unable != nil:
 			s.untested = append(s.untested, fmt.Sprintf("%s always fails in the simulation, and could not be run outside it (%v).", test, outside.unable))
 		case evidence != "":
-			s.untested = append(s.untested, fmt.Sprintf("%s fails only in the simulation: %s.", test, evidence))
-			continue
+			s.untested = append(s.untested, fmt.Sprintf("%s fails only in the simulation: %s. Skip it to test the others.", test, evidence))
 		default:
 			unexplained = true
 			s.untested = append(s.untested, fmt.Sprintf("%s fails in the simulation, and passed once outside it. No refused call explains that, "+

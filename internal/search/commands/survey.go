@@ -230,6 +230,11 @@ func (s *surveyor) listStates(ctx context.Context, e history.Exec) (*States, err
 		s.required = []string{"the file calls beyond the limit"}
 		s.untested = append(s.untested, fmt.Sprintf("Only the first %s get faults.", plural.Count(len(command.Calls), "file call")))
 	}
+	if len(command.Elsewhere) > 0 {
+		files := prose.FirstFew(command.Elsewhere, maxNamed)
+		s.required = append(s.required, "the changes of "+files)
+		s.untested = append(s.untested, fmt.Sprintf("No crash affects %s. Let the command keep such files elsewhere, for example in its directory.", files))
+	}
 	t = s.limited(t, made.Run)
 	early, err := s.try(ctx, withFaults(t, crashAt(0, "", "")))
 	if err != nil {

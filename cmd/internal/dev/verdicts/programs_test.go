@@ -182,8 +182,7 @@ func (l language) suite(r *rand.Rand) generator {
 		}
 		maps.Copy(p.files, l.files)
 		p.files[l.file] = strings.NewReplacer("TESTS", source, "COUNT", fmt.Sprint(len(p.tests))).Replace(l.source)
-		// Rift can neither skip a test of unittest, nor make that continue after one.
-		p.provable = !slices.Contains(command, "-f") || !slices.Contains(p.tests, test{refused, false})
+		p.provable = !slices.Contains(p.tests, test{refused, false})
 		return p
 	}
 }

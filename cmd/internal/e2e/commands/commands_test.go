@@ -103,6 +103,12 @@ func TestACommandChangesOnlyItsOwnCopyOfTheFiles(t *testing.T) {
 	}
 }
 
+func TestFilesThatSurviveCrashesLeaveTheVerdictOpen(t *testing.T) {
+	const tool = "echo 1 >f; echo 2 >/dev/shm/gone; rm /dev/shm/gone; echo 3 >/etc/tool.conf; ln -s f /run/tool"
+	e2e.Match(t, e2e.ExitUnknown, soakOf(e2e.InProject(t, map[string]string{}), "--nemesis", "kill", "--check", "true", "--", "sh", "-c", tool),
+		`No crash affects /etc/tool.conf(,| and) /run/tool\.`)
+}
+
 func TestACommandThatHangsFails(t *testing.T) {
 	store := e2e.InProject(t, map[string]string{})
 	e2e.Match(t, e2e.ExitInvalid, []string{"sim", "--store", store, "--", "sleep", "100000"}, `sleep hung: it has not exited after 30m0s`)

@@ -31,7 +31,7 @@ func TestASuiteIsValidOnlyOnEvidence(t *testing.T) {
 		exit         int
 		says         string
 	}{
-		"a refused call":            {"echo 1..2\n" + refusedTest + "echo ok 2; exit $code", "1", e2e.ExitValid, "refused fails only in the simulation: it refused unshare"},
+		"a refused call":            {"echo 1..2\n" + refusedTest + "echo ok 2; exit $code", "1", e2e.ExitUnknown, "refused fails only in the simulation: it refused unshare"},
 		"a crash beside it":         {"echo 1..2\n" + refusedTest + "echo ok 2; kill -SEGV $$", "1", e2e.ExitInvalid, "SIGSEGV"},
 		"tests behind it":           {"echo 1..3; echo ok 2\n" + refusedTest + "[ $code ] && echo 'Bail out!' && exit 1; echo ok 3", "1", e2e.ExitUnknown, "before it had run all its tests"},
 		"a failure without a cause": {"echo 1..2; echo ok 1; test -d /rift && printf 'not '; echo ok 2 - odd", "1", e2e.ExitUnknown, "odd failed while Rift was listing the tests or shrinking a failure, and nothing explains that"},

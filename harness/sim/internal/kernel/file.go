@@ -29,6 +29,7 @@ func (t *thread) touch(id fileID) { _, t.world.files.modified[id] = t.machine.cl
 // touchParent notes that the thread has created or removed a name, which is at an address.
 func (t *thread) touchParent(dir int, addr uint64) {
 	if name := t.locate(dir, t.LoadString(addr), false); name != "" {
+		t.machine.noteChange(name)
 		if id, ok := t.machine.identify(path.Dir(name)); ok {
 			t.touch(id)
 		}
@@ -111,6 +112,7 @@ func (t *thread) open() int64 {
 	}
 	if name, ok := t.machine.readLink(t.Proc(fmt.Sprint("fd/", fd))); ok {
 		t.machine.written[name] = true
+		t.machine.noteChange(name)
 	}
 	return t.attach(fd, &plainFile{id: id, direct: o.flags&unix.O_DIRECT != 0}, o.flags)
 }

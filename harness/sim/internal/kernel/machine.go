@@ -72,6 +72,7 @@ type Machine struct {
 	procInodes map[fileID]uint64 // likewise, in /proc
 	devices    map[uint64]uint64
 	written    map[string]bool // the paths of its plainFiles
+	elsewhere  map[string]bool // see noteChange
 	attributes map[fileID]attributes
 	fifos      map[fileID]*pipe // the named pipes that its programs have created
 	terminals  []*terminal      // by their numbers
