@@ -8,7 +8,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"os/signal"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 
 	"rift/harness/internal/host"
 	"rift/internal/base/sched"
@@ -30,6 +33,10 @@ func (l *Hosts) start(n *node, launch host.Launch) (*process, error) {
 		return nil, err
 	}
 	defer output.File.Close()
+	if stop := unix.SignalNum(launch.Stop); stop != 0 && signal.Ignored(stop) {
+		// The node must not inherit that. This process still discards the signal.
+		signal.Notify(make(chan os.Signal, 1), stop)
+	}
 	cmd := exec.Command(launch.Program, launch.Args...)
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH")}, launch.Env...)
 	cmd.Stdout, cmd.Stderr = output.File, output.File

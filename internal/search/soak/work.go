@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -29,6 +32,11 @@ func (s *Soak) Work(ctx context.Context) (err error) {
 		return err
 	}
 	defer s.ledger.Close()
+	defer func() {
+		if _, missing := os.Stat(filepath.Join(s.Dir, ledger.EntriesFile)); err != nil && r.Kept() && errors.Is(missing, fs.ErrNotExist) {
+			err = fmt.Errorf("cannot continue, because %s was removed during the soak: %w", s.Dir, err)
+		}
+	}()
 	if err := s.open(ctx); err != nil {
 		return err
 	}

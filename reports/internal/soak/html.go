@@ -10,6 +10,7 @@ import (
 
 	"rift/harness/history"
 	"rift/internal/base/cli/plural"
+	"rift/internal/base/cli/terminal"
 	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger"
@@ -35,7 +36,7 @@ var pageTemplate = sync.OnceValue(func() *template.Template {
 
 // WriteHTML writes soak.html. Its links to the runs' reports are relative to the soak's directory.
 func WriteHTML(w io.Writer, s *ledger.Soak) error {
-	return pageTemplate().Execute(w, page{newOutline(s), newFrame(s.Verdict.String() + ": " + s.Name)})
+	return pageTemplate().Execute(terminal.EscapeControls(w), page{newOutline(s), newFrame(s.Verdict.String() + ": " + s.Name)})
 }
 
 // frame is the data that all pages have.

@@ -182,5 +182,9 @@ func (s *screen) ending(p *render.Printer) {
 	if s.resumable() {
 		p.Command("resume  ", shell.Rift("soak", "--resume", "--name", filepath.Base(s.dir), "--store", filepath.Dir(s.dir)))
 	}
-	p.Verdict(s.Verdict, s.Reason)
+	reason := s.Reason
+	if s.State == ledger.Stopped || s.State == ledger.Failed {
+		reason += " Stopped early."
+	}
+	p.Verdict(s.Verdict, reason)
 }

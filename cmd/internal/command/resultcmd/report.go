@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -101,10 +102,13 @@ func (a app) report(ctx context.Context, dir, format, out string) error {
 		}
 	}
 	return a.WriteReport(out, func(w io.Writer) error {
-		if f.Name != reports.Text.Name && f.Name != reports.Summary.Name { // which have colours, and escape the history's text
-			w = escaped(w, out)
+		switch f.Name {
+		case reports.Text.Name, reports.Summary.Name: // which have colours, and escape the history's text
+			return f.Write(w, run, report)
+		case reports.Markdown.Name, reports.Issue.Name, reports.JUnit.Name:
+			return withoutCommands(w, out, func(w io.Writer) error { return f.Write(w, run, report) })
 		}
-		return f.Write(w, run, report)
+		return f.Write(escaped(w, out), run, report)
 	})
 }
 
@@ -116,10 +120,12 @@ func (a app) reportSoak(dir, format, out string) error {
 	}
 	s.Sum()
 	write, ok := map[string]func(io.Writer) error{
-		reports.Text.Name:     func(w io.Writer) error { return reports.WriteSoakText(w, dir, s) },
-		reports.Summary.Name:  func(w io.Writer) error { return reports.WriteSoakSummary(w, dir, s) },
-		reports.HTML.Name:     func(w io.Writer) error { return reports.WriteSoakHTML(escaped(w, out), s) },
-		reports.Markdown.Name: func(w io.Writer) error { return reports.WriteSoakMarkdown(escaped(w, out), s) },
+		reports.Text.Name:    func(w io.Writer) error { return reports.WriteSoakText(w, dir, s) },
+		reports.Summary.Name: func(w io.Writer) error { return reports.WriteSoakSummary(w, dir, s) },
+		reports.HTML.Name:    func(w io.Writer) error { return reports.WriteSoakHTML(escaped(w, out), s) },
+		reports.Markdown.Name: func(w io.Writer) error {
+			return withoutCommands(w, out, func(w io.Writer) error { return reports.WriteSoakMarkdown(w, s) })
+		},
 		reports.Findings.Name: func(w io.Writer) error { return reports.WriteSoakFindings(escaped(w, out), dir, s) },
 	}[format]
 	if !ok {
@@ -172,4 +178,18 @@ func escaped(w io.Writer, path string) io.Writer {
 		return w
 	}
 	return terminal.EscapeControls(w)
+}
+
+// withoutCommands calls write. On standard output, it escapes control characters, and whatever a CI
+// runner would take for a command.
+func withoutCommands(w io.Writer, path string, write func(io.Writer) error) error {
+	if path != "" {
+		return write(w)
+	}
+	var text strings.Builder
+	if err := write(&text); err != nil {
+		return err
+	}
+	_, err := io.WriteString(escaped(w, path), terminal.EscapeCommands(text.String()))
+	return err
 }

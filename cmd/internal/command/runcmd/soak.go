@@ -239,6 +239,7 @@ func (a app) soak(c *cobra.Command, o *soakFlags) error {
 		return err
 	}
 	defer s.Unlock()
+	defer unmarkIfSaved(s.Dir)
 	defer s.Pool.Close()
 	fmt.Fprintf(a.Out, "seed %d\ndirectory %s\n", s.Record.Seed, s.Dir)
 	if s.Record.Command == nil && !emulator.Inside() { // there, every other run would seem dead

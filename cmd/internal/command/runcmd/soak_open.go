@@ -29,7 +29,7 @@ import (
 )
 
 // openSoak creates a soak, or with --resume opens an existing one, and locks it.
-func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
+func (a app) openSoak(c *cobra.Command, o *soakFlags) (_ *soak.Soak, failed error) {
 	o.store = o.part.Store(o.store)
 	if !o.part.Whole() && c.Flags().Changed("seed") {
 		o.test.Name = cmp.Or(o.test.Name, fmt.Sprint("soak-", o.test.Seed))
@@ -42,15 +42,27 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 		if record != nil {
 			return a.resumeSoak(c, *o, dir, record)
 		}
-		if len(c.Flags().Args()) == 0 && !c.Flags().Changed("system") {
+		if isOfReference(c) {
 			if err := a.beginInstead(filepath.Join(o.store, o.test.Name)); err != nil {
 				return nil, err
 			}
 		}
 	}
+	reference := isOfReference(c)
 	limit, err := o.takeSubject(c)
 	if err != nil {
 		return nil, err
+	}
+	if filepath.IsLocal(o.test.Name) { // it may be empty, or invalid
+		release, err := reserveName(filepath.Join(o.store, o.test.Name), reference)
+		if err != nil {
+			return nil, err
+		}
+		defer func() {
+			if failed != nil {
+				release()
+			}
+		}()
 	}
 	if !c.Flags().Changed("seed") {
 		if !o.part.Whole() {
@@ -126,17 +138,9 @@ func (a app) openSoak(c *cobra.Command, o *soakFlags) (*soak.Soak, error) {
 	return s, nil
 }
 
-// beginInstead announces a soak of the reference node in a directory that has none to resume. It
-// returns an error if the soak of a system file was stopped there before it could save its flags.
-func (a app) beginInstead(dir string) error {
-	runs, _ := os.ReadDir(dir) // it need not exist
-	for _, run := range runs {
-		if history.LoadRecords(filepath.Join(dir, run.Name())).Test.SystemFile != "" {
-			return usage.Errorf("cannot resume %s: it was stopped before it began; repeat the command that started it", dir)
-		}
-	}
-	fmt.Fprintf(a.Err, "rift: note: %s has no soak to resume, so this begins one of the reference node\n", dir)
-	return nil
+// isOfReference reports whether a command line names neither a system nor a command.
+func isOfReference(c *cobra.Command) bool {
+	return len(c.Flags().Args()) == 0 && !c.Flags().Changed("system")
 }
 
 // takeSubject sets the system or the command of a new soak, and returns its default time.

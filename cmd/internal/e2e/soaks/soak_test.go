@@ -188,8 +188,7 @@ func TestASoakGivesUpIfNodesDoNotStart(t *testing.T) {
 func TestASoakThatNeverBeganIsNotResumedWithTheReferenceNode(t *testing.T) {
 	t.Parallel()
 	store := t.TempDir()
-	run := filepath.Join(store, "night", "20270105T000000.000-1")
-	if err := errors.Join(os.MkdirAll(run, 0o755), history.WriteJSON(filepath.Join(run, history.TestFile), history.Test{System: "kv", SystemFile: "kv.yaml"})); err != nil {
+	if err := os.Mkdir(filepath.Join(store, "night"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	e2e.Expect(t, e2e.ExitUsage, "repeat the command that started it", "soak", "--resume", "--name", "night", "--runs", "1", "--store", store)

@@ -31,7 +31,7 @@ const duplicateWithin = 250 * time.Millisecond
 // A Program describes how a process responds to signals.
 type Program struct {
 	Name    string      // begins the message about a forced exit
-	Signals []os.Signal // that stop it
+	Signals []os.Signal // that stop it, unless it was started with them ignored, as by nohup
 	Forced  int         // the exit code if it does not stop in time
 	// Stopping, if not nil, is called at the first signal with the time limit that applies then.
 	Stopping func(limit time.Duration)
@@ -42,7 +42,11 @@ type Program struct {
 // process's own group. Those in other groups must watch their parent, or are meant to outlive it.
 func (p Program) Run(main func(context.Context) int) {
 	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, p.Signals...)
+	for _, s := range p.Signals {
+		if !signal.Ignored(s) { // a handler would also end the ignoring in the processes that it starts
+			signal.Notify(signals, s)
+		}
+	}
 	l := newLimits(Grace)
 	ctx, cancel := context.WithCancel(context.WithValue(context.Background(), limitsKey{}, l))
 	defer cancel()

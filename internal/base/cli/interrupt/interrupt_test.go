@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"runtime"
 	"syscall"
 	"testing"
@@ -36,6 +37,13 @@ var programs = map[string]func(context.Context) int{
 			time.Sleep(duplicateWithin)
 		}
 	},
+	"hung up": func(ctx context.Context) int {
+		out, _ := exec.Command("sh", "-c", "kill -HUP $PPID $$; echo survived").Output()
+		if string(out) != "survived\n" || !signal.Ignored(syscall.SIGHUP) || ctx.Err() != nil {
+			return 1
+		}
+		return 0
+	},
 	"building": func(ctx context.Context) int {
 		build := exec.CommandContext(ctx, "sh", "-c", "sleep 3600 & echo ready; wait")
 		build.Stdout = os.Stdout
@@ -46,7 +54,7 @@ var programs = map[string]func(context.Context) int{
 
 func TestMain(m *testing.M) {
 	if main := programs[os.Getenv(programVariable)]; main != nil {
-		Program{Name: "test", Signals: []os.Signal{syscall.SIGTERM}, Forced: forced}.Run(main)
+		Program{Name: "test", Signals: []os.Signal{syscall.SIGTERM, syscall.SIGHUP}, Forced: forced}.Run(main)
 	}
 	m.Run()
 }
@@ -82,6 +90,15 @@ func TestProgramsExit(t *testing.T) {
 				t.Errorf("%v, want exit code %d", err, want)
 			}
 		})
+	}
+}
+
+// TestAnIgnoredSignalStaysIgnored starts a program as nohup does, and signals it and its child.
+func TestAnIgnoredSignalStaysIgnored(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", `trap "" HUP; exec "$0"`, os.Args[0])
+	cmd.Env = append(os.Environ(), programVariable+"=hung up")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
 	}
 }
 
