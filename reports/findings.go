@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"maps"
@@ -70,7 +71,10 @@ var Findings = Format{
 	Write: func(w io.Writer, run *history.Run, rep checker.Report) error {
 		list := findingList{System: run.Test.System, Verdict: rep.Verdict, Reason: rep.Reason}
 		for _, f := range finding.Group(Failures(run, rep)) {
-			list.Findings = append(list.Findings, listed(f, filepath.Join(run.Dir, f.Example.Shrunk)))
+			one := listed(f, filepath.Join(run.Dir, f.Example.Shrunk))
+			one.Command = cmp.Or(f.Example.Command, run.Test.Command)
+			one.TimingVaries = one.Command != "" && run.Test.Cluster != history.Simulated
+			list.Findings = append(list.Findings, one)
 		}
 		return list.write(w)
 	},
@@ -81,7 +85,8 @@ func WriteSoakFindings(w io.Writer, dir string, s *Soak) error {
 	list := findingList{System: s.System, Verdict: s.Verdict, Reason: s.Reason, Commit: s.Build.Commit}
 	for _, g := range s.Failures {
 		f := listed(g.Finding, "")
-		f.Trend, f.Clues = g.Trend, g.Clues
+		example := ledger.Example(s, g)
+		f.Trend, f.Clues, f.Command, f.TimingVaries = g.Trend, g.Clues, example.Command, !ledger.IsSimulated(example)
 		if f.Status, f.Runs = g.Status, ledger.Occurrences(s, g); g.Dir != "" {
 			f.Dir = filepath.Join(dir, g.Dir)
 		}
@@ -122,6 +127,9 @@ type listedFinding struct {
 	Symptoms []string        `json:"symptoms"`
 	Runs     int             `json:"runs"`
 	Dir      string          `json:"dir,omitempty"`
+	// Command needs only the checkout. TimingVaries means that it runs on real nodes.
+	Command      string `json:"command,omitempty"`
+	TimingVaries bool   `json:"timing_varies,omitempty"`
 }
 
 func listed(f Finding, dir string) listedFinding {

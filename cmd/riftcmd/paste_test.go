@@ -133,7 +133,7 @@ func (d desk) downloaded(dir string) {
 		}
 		all = append(all, found...)
 	}
-	there.accepts("a file of "+dir, all)
+	there.accepts("a file of "+dir, slices.DeleteFunc(all, func(c string) bool { return strings.Contains(c, " --rest ") })) // that needs the checkout
 }
 
 // runDir returns the run directory that rift printed.

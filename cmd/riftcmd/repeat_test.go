@@ -27,6 +27,8 @@ var keptFlags = map[string]struct {
 }{
 	"bin":               {value: "program"},
 	"bug":               {value: "stale-read,lost-ack"},
+	"build":             {}, // these two hold the other options
+	"rest":              {},
 	"clump":             {value: "50ms", with: map[string]string{"rate": "100"}},
 	"cluster":           {}, // a replay has the run's
 	"concurrency":       {value: "7"},

@@ -114,12 +114,6 @@ func TestASwarmsPlanIsAFunctionOfItsTest(t *testing.T) {
 	if all != named || !strings.Contains(all, "\nlane ") {
 		t.Errorf("drawn from all kinds it is\n%s\nand from their names\n%s", all, named)
 	}
-	if line := runspec.Command(spec.Test, "", ""); !strings.Contains(line, "--swarm") || !strings.Contains(line, "--nemesis kill,") {
-		t.Error(line)
-	}
-	if line := runspec.RanCommand(spec.Test, "", "dir/ran.txt"); strings.Contains(line, "--swarm") || strings.Contains(line, "--nemesis") || !strings.Contains(line, "--plan dir/ran.txt") {
-		t.Error(line)
-	}
 }
 
 func TestAStoreThatCannotBeWrittenIsSaid(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 )
 
 // The files in a run directory. docs/reference/results.md introduces the main ones, and the types
-// of the fields of [Run] describe their content. In a soak, KnownPointsFile has the crash points of
-// the earlier runs. PinFile marks a run that must be kept. SystemFile, ProgramsDir and CallsFile
-// hold what a replay needs.
+// of the fields of [Run] describe their content. Only earlier releases wrote KnownPointsFile.
+// PinFile marks a run that must be kept. SystemFile, ProgramsDir and CallsFile hold what a replay
+// needs.
 //
 // A simulated run also has nodes/NODE.times.jsonl, with the time at which the lines from each
 // offset of that node's log were written. It has no metrics or clock samples. A run that was shrunk

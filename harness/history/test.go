@@ -131,9 +131,11 @@ type Test struct {
 	Branch *Branch `json:"branch,omitempty"`
 	// what a simulated branch leaves out; such runs are not stored
 	Brief Brief `json:"brief,omitzero"`
-	// the command line that reproduces the run
+	// the command line that repeats the run in a checkout, without the run's directory
 	Command string `json:"command,omitempty"`
-	// the command line that replays the faults as they ran, on the same nodes
+	// this shrunk run is too large for a short line, so Command repeats the run that it came from
+	CommandIsUnshrunk bool `json:"command_is_unshrunk,omitempty"`
+	// in runs of earlier releases, the command line that replays the faults as they ran
 	Replay  string    `json:"replay,omitempty"`
 	Started time.Time `json:"started,omitzero"`
 	Version string    `json:"version,omitempty"` // of Rift
@@ -154,6 +156,18 @@ type Test struct {
 
 // OnWasm reports whether the test's nodes are simulated as WebAssembly.
 func (t Test) OnWasm() bool { return t.Cluster == Simulated && t.Engine != Native }
+
+// CommandDoc says what the test's Command does, in a phrase that begins with a verb.
+func (t Test) CommandDoc() string {
+	text := "repeats the run in your checkout"
+	if t.CommandIsUnshrunk {
+		text = "repeats the run as it was before shrinking, in your checkout"
+	}
+	if t.Cluster != Simulated {
+		text += "; on real nodes the timing varies"
+	}
+	return text
+}
 
 // SimulatedStart returns the time at which a run of the engine [Native] begins.
 func (t Test) SimulatedStart() time.Time {

@@ -63,9 +63,11 @@ type Finding struct {
 	Symptoms []string // the violations, such as "durability (lost-write)"
 	Dir      string   // the run directory, which has report.html
 	Replay   string   // the shell command that repeats the run
+	// Command repeats the run without Dir, from the directory of the test in any checkout.
+	Command string
 }
 
-// String returns the title, the story and the replay command, on several lines.
+// String returns the title, the story and the commands, on several lines.
 func (f Finding) String() string {
 	text := f.Title
 	if f.ID != "" {
@@ -74,5 +76,9 @@ func (f Finding) String() string {
 	for i, step := range f.Story {
 		text += fmt.Sprintf("\n%d. %s", i+1, step)
 	}
-	return fmt.Sprintf("%s\nreport: %s\nreplay: %s", text, filepath.Join(f.Dir, "report.html"), f.Replay)
+	text = fmt.Sprintf("%s\nreport: %s\nreplay: %s", text, filepath.Join(f.Dir, "report.html"), f.Replay)
+	if f.Command != "" {
+		text += "\nanywhere: " + f.Command
+	}
+	return text
 }

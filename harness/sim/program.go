@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"runtime/debug"
 	"slices"
 
@@ -17,7 +18,11 @@ type Program struct {
 	runtime  wazero.Runtime
 	compiled wazero.CompiledModule
 	memories memories
+	checksum uint32
 }
+
+// Checksum returns a short hash of the program's code.
+func (p *Program) Checksum() string { return fmt.Sprintf("%08x", p.checksum) }
 
 // LoadProgram compiles a program, which takes some seconds. cache is a directory for compiled
 // programs, from which later calls can load them quickly; "" means no cache.
@@ -31,7 +36,7 @@ func LoadProgram(ctx context.Context, wasm []byte, cache string) (*Program, erro
 		config = config.WithCompilationCache(c)
 	}
 	ctx = experimental.WithCompilationWorkers(ctx, 2)
-	p := &Program{runtime: wazero.NewRuntimeWithConfig(ctx, config)}
+	p := &Program{runtime: wazero.NewRuntimeWithConfig(ctx, config), checksum: crc32.ChecksumIEEE(wasm)}
 	err := exportCalls(ctx, p.runtime)
 	if err == nil {
 		p.compiled, err = p.runtime.CompileModule(ctx, wasm)

@@ -23,7 +23,7 @@
 n2 returned 3 for a read.
 # Replay, in the soak’s directory
 rift replay 20261217T010100.000-1
-# Rerun anywhere
+# Rerun anywhere, with only your checkout; on real nodes the timing varies
 rift run --workload register
 ]]></failure>
     </testcase>
@@ -32,28 +32,28 @@ rift run --workload register
 n4 returned 9 for a read.
 # Replay, in the soak’s directory
 rift replay 20261217T010200.000-1
-# Rerun anywhere
+# Rerun anywhere, with only your checkout; on real nodes the timing varies
 rift run --workload register
 ]]></failure>
     </testcase>
     <testcase name="run 4: set, seed 103" classname="rift.night.set" time="58.000">
       <error message="only 12 operations succeeded" type="unknown"><![CDATA[
 only 12 operations succeeded
-# Rerun anywhere
+# Rerun anywhere, with only your checkout; on real nodes the timing varies
 rift run --workload set
 ]]></error>
     </testcase>
     <testcase name="run 5: bank, seed 104" classname="rift.night.bank" time="58.000">
       <error message="only 7 operations succeeded" type="unknown"><![CDATA[
 only 7 operations succeeded
-# Rerun anywhere
+# Rerun anywhere, with only your checkout; on real nodes the timing varies
 rift run --workload bank
 ]]></error>
     </testcase>
     <testcase name="run 6: bank, seed 105" classname="rift.night.bank" time="58.000">
       <error message="Docker does not respond" type="unmade"><![CDATA[
 Docker does not respond
-# Rerun anywhere
+# Rerun anywhere, with only your checkout; on real nodes the timing varies
 rift run --workload bank
 ]]></error>
     </testcase>

@@ -91,12 +91,13 @@ func (t *TestFlags) Spec(c *cobra.Command) (runspec.Spec, error) {
 		t.Time = max(t.Time, t.FittingTime())
 	}
 	t.FillForBug()
-	// The command that a run records names its faults, so it picks nothing anew.
+	o := t.Options
 	if t.Swarm && len(t.Nemesis) == 0 {
 		cluster, _ := c.Flags().GetString("cluster") // empty for a command without the flag
-		return runspec.New(t.Vary().WithoutUnfit(t.Set, cluster))
+		o = t.Vary().WithoutUnfit(t.Set, cluster)
 	}
-	s, err := runspec.New(t.Options)
+	s, err := runspec.New(o)
+	s.PlanFile, s.OpsFile = t.PlanFile, t.OpsFile
 	// The plan in a run directory must still reproduce its run.
 	if err == nil && t.PlanFile != "" && !Has(filepath.Dir(t.PlanFile), history.PlanFile) {
 		err = s.CheckQuorum()

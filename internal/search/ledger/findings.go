@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -77,12 +78,13 @@ func (s *Soak) findings(excuses map[Place]string) []Group {
 	return groups
 }
 
-// Example returns the run that shows a group best. For a finding that has been shrunk, its Dir is
-// that of the smaller run.
+// Example returns the run that shows a group best. For a finding that has been shrunk, its Dir and
+// its Command are those of the smaller run.
 func Example(s *Soak, g Group) Run {
 	r := RunOf(s, g.example)
 	if g.Example.Shrunk != "" && g.Dir != "" {
 		r.Dir, r.Thinned = g.Dir, false
 	}
+	r.Command = cmp.Or(g.Example.Command, r.Command)
 	return r
 }

@@ -289,6 +289,9 @@ func (s *Soak) kind() string {
 	return "soak"
 }
 
+// IsSimulated reports whether a run was simulated. Earlier releases recorded only its command.
+func IsSimulated(r Run) bool { return r.Simulated || strings.HasPrefix(r.Command, "rift sim ") }
+
 // Ended reports whether the run has an outcome.
 func (r Run) Ended() bool { return r.Outcome != "" }
 
@@ -362,9 +365,9 @@ func (r Run) Line() string {
 }
 
 // Parts describes a finished run in two lines, for a narrow terminal: the run itself, and then its
-// size, faults and reason.
+// size, faults and reason. Neither has its seed, which does not repeat the run by itself.
 func (r Run) Parts() (run, more string) {
-	run = fmt.Sprintf("run %-4d %-11s %-12s %5s  seed %-10d", r.Number, Word(r.Outcome), r.Workload, time.Duration(r.Took).Round(time.Second), r.Seed)
+	run = fmt.Sprintf("run %-4d %-11s %-12s %5s", r.Number, Word(r.Outcome), r.Workload, time.Duration(r.Took).Round(time.Second))
 	switch more = strings.Join(r.Faults, ", "); {
 	case r.States > 0:
 		more = fmt.Sprintf("%s (%s)", more, plural.Count(r.States, "crash state"))

@@ -292,6 +292,6 @@ func (o AdoptOptions) path() (string, error) {
 // plain returns a test without the details of one particular run.
 func plain(t history.Test) history.Test {
 	t.Name, t.Command, t.Replay, t.Version, t.Go, t.Subject, t.Program, t.Started = t.Workload, "", "", "", "", nil, nil, time.Time{}
-	t.Launches = nil
+	t.Launches, t.CommandIsUnshrunk = nil, false
 	return t
 }

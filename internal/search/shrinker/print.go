@@ -67,6 +67,8 @@ func (s *Shrinker) print(result shrink.Result, made trial.Outcome, next string) 
 	for _, command := range slices.Compact([]string{shell.Rift(made.Run.Test.OnHosts("replay", made.Dir)...), next}) {
 		_ = terminal.PrintCommand(out, "  ", command)
 	}
+	fmt.Fprintf(out, "Without the results, this %s:\n", made.Run.Test.CommandDoc())
+	_ = terminal.PrintCommand(out, "  ", shell.Typed(made.Run.Test.Command))
 	if !result.Minimal {
 		fmt.Fprintln(out, "To shrink it further:")
 		_ = terminal.PrintCommand(out, "  ", shell.Rift(made.Run.Test.OnHosts("shrink", made.Dir)...))

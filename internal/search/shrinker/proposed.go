@@ -62,7 +62,7 @@ func (s *Shrinker) byProposals(ctx context.Context) (checker.Verdict, error) {
 
 func (x *Search) trial(t history.Test) trial.Trial {
 	t.Name = cmp.Or(x.Soak, store.ShrunkName)
-	return trial.Trial{Test: t, Build: trial.BuildOf(x.spec)}
+	return trial.Trial{Test: t, Build: trial.BuildOf(x.spec), Unshrunk: x.run.Test.Command}
 }
 
 // First runs some tests on all workers. The first of them that has the failure becomes the best.
@@ -115,6 +115,7 @@ func (s *Shrinker) printBest(made trial.Outcome, minimal bool) {
 		fmt.Fprintf(out, "shrunk in %s and %.1f s%s\n", plural.Count(s.runs, "run"), time.Since(s.began).Seconds(), how)
 		_ = reports.WriteFinding(out, made.Run, made.Report, s.symptom) // like the other lines
 		_ = terminal.PrintCommand(out, "\nreproduce  ", shell.Rift("replay", made.Dir))
+		_ = terminal.PrintCommand(out, "anywhere   ", shell.Typed(made.Run.Test.Command))
 		fmt.Fprintln(out, "report", filepath.Join(made.Dir, history.ReportFile))
 	})
 }

@@ -253,7 +253,7 @@ func (s *Shrinker) trialOf(c shrink.Case) (trial.Trial, error) {
 	}
 	t.Ops, t.Time, t.Nodes, t.Concurrency, t.Seed = c.Ops, history.Duration(c.Time), c.Nodes, c.Clients, c.Seed
 	t.Holds, t.Brief = c.Holds, history.Brief{}
-	candidate := trial.Trial{Test: t, Build: trial.BuildOf(s.spec)}
+	candidate := trial.Trial{Test: t, Build: trial.BuildOf(s.spec), Unshrunk: s.run.Test.Command}
 	_, err := candidate.Spec()
 	return candidate, err
 }

@@ -3,8 +3,6 @@ package soak
 import (
 	"context"
 	"errors"
-	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -15,7 +13,7 @@ import (
 	"rift/internal/search/ledger"
 	"rift/internal/search/ledger/finding"
 	"rift/internal/search/trial"
-	"rift/internal/search/trial/runspec"
+	"rift/internal/search/trial/rerun"
 )
 
 // next returns the next run and its number, or [ErrNoRun] if none should begin now. The verdict
@@ -82,29 +80,26 @@ func (s *Soak) nextRun() (job, error) {
 	if err != nil {
 		return job{}, err
 	}
-	inputs, search := s.inputs(number), s.Record.IsSearch()
+	search := s.Record.IsSearch()
 	t := trial.Trial{Build: trial.Build{Program: run.Program}, Store: filepath.Dir(s.Dir), EndEarly: search, HasSiblings: run.HasSiblings}
 	if run.Test.Cluster != history.Simulated {
 		t.Known = s.Record.Points
 	} else if run.PicksPoints && !search {
-		run.Test.KnownPoints = s.Record.Points
+		run.Test.KnownPoints = rerun.KnownPoints(run.Line(), s.Record.Points)
 	}
 	t.Test, t.Repeat = run.Test, trial.Repeat{Always: search && run.Test.Seed%repeatEvery == 1 && (!run.Screen || number <= repeatEvery), IfNew: true, Seen: s.symptoms, Later: run.RepeatsLater}
 	if t.Screen = run.Screen && !s.Limits.KeepValid; !search && s.Record.Flags["give-up"] == "" {
 		t.UsualWork = usualCost(s.Record.Runs, ledger.Checked)
 	}
 	entry := run.Entry(number)
-	entry.Command, entry.Started, entry.Build = run.Command(inputs), time.Now(), s.Record.Build.Digest
+	entry.Command, entry.Started, entry.Build = run.Line().String(), time.Now(), s.Record.Build.Digest
 	s.running++
 	return job{purpose: "branch", of: entry, ends: endIf(mustFinish), do: func(ctx context.Context, pool *trial.Pool) func() error {
 		var made trial.Outcome
 		var err error
-		if t.Test.Plan != "" && t.Test.Exec == nil || len(t.Test.Ops) > 0 || len(t.Test.KnownPoints) > 0 {
-			err = errors.Join(os.MkdirAll(inputs, 0o755), runspec.WriteInputs(inputs, t.Test))
-		}
-		if err == nil && run.Do != nil {
+		if run.Do != nil {
 			made, err = run.Do(ctx, pool, t)
-		} else if err == nil {
+		} else {
 			made, err = s.Pool.Run(ctx, t)
 		}
 		if err == nil {
@@ -117,13 +112,3 @@ func (s *Soak) nextRun() (job, error) {
 // repeatEvery says which seeds of a search run twice even if they are valid, to check that
 // unmodified programs repeat.
 const repeatEvery = 20
-
-// inputs returns the directory with the files that a run's command names, until the run has its own
-// copies.
-func (s *Soak) inputs(number int) string {
-	name := fmt.Sprint(".inputs-", number)
-	if !s.Record.Kept() { // other searches may share its directory
-		name += fmt.Sprint("-", s.Record.Started.UnixNano())
-	}
-	return filepath.Join(s.Dir, name)
-}

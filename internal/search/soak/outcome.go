@@ -127,10 +127,7 @@ func (s *Soak) note(ctx context.Context, run *ledger.Run, made trial.Outcome, fa
 		}
 		return made
 	}
-	if _, err := os.Stat(s.inputs(run.Number)); (err == nil || loaded.Test.Exec != nil) && loaded.Test.Command != "" {
-		run.Command = loaded.Test.Command
-		_ = os.RemoveAll(s.inputs(run.Number)) // it does no harm
-	}
+	run.Command = cmp.Or(loaded.Test.Command, run.Command)
 	run.Length, run.Repeated, run.Difference = history.Duration(loaded.Length()), loaded.Simulation.Repeated, loaded.Simulation.Difference
 	run.Violations, run.Alike, run.Failures = store.Violations(report), finding.Causes(report), finding.Of(loaded, report)
 	run.Dir, run.Cost, run.Incomplete = filepath.Base(made.Dir), history.Duration(trial.Cost(loaded)), finding.HasMore(report) || judge.WasCut(report)

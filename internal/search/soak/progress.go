@@ -3,6 +3,7 @@ package soak
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"rift/harness/history"
@@ -65,9 +66,12 @@ func (s *Soak) isQuiet(r ledger.Run) bool {
 
 // printRun prints a run that has ended.
 func (s *Soak) printRun(r *ledger.Run) {
-	line := r.Line()
+	run, more := r.Parts()
+	if s.Record.IsSearch() { // its runs are known by their seeds
+		run += fmt.Sprintf("  seed %-10d", r.Seed)
+	}
+	line := strings.TrimRight(run+"  "+more, " ")
 	if columns := terminal.Columns(s.Pool.Out); columns > 0 && terminal.Width(line) > columns {
-		run, more := r.Parts()
 		line = run + "\n    " + more
 	}
 	s.Pool.Print(func() { fmt.Fprintln(s.Pool.Out, line) })

@@ -5,12 +5,9 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"rift/harness/history"
-	"rift/internal/base/cli/shell"
 	"rift/internal/history/faultclass"
 	"rift/internal/search/change"
 	"rift/internal/search/ledger"
@@ -18,7 +15,7 @@ import (
 	"rift/internal/search/ledger/guarantee"
 	"rift/internal/search/shrinker"
 	"rift/internal/search/trial"
-	"rift/internal/search/trial/runspec"
+	"rift/internal/search/trial/rerun"
 	"rift/nemesis"
 )
 
@@ -117,13 +114,9 @@ type Run struct {
 	Do func(context.Context, *trial.Pool, trial.Trial) (trial.Outcome, error)
 }
 
-// Command returns the run's command line, given the directory of the files that it may name.
-func (r Run) Command(inputs string) string {
-	if t := r.Test; t.Exec != nil && t.Plan != "" { // it may never have a directory
-		lines := strings.Split(strings.TrimSpace(t.Plan), "\n")
-		return shell.Line(append([]string{"printf", `%s\n`}, lines...)) + " | " + runspec.Command(t, r.Program, "/dev/stdin")
-	}
-	return runspec.Command(r.Test, r.Program, filepath.Join(inputs, history.PlanTextFile))
+// Line returns the run's command line, as far as it is known before the run has saved its build.
+func (r Run) Line() rerun.Line {
+	return rerun.Line{Test: r.Test, Program: r.Program, Build: rerun.BuildOf()}
 }
 
 // Entry returns the entry for the run, with a number, in the record of its soak.

@@ -71,7 +71,7 @@ func (s *Soak) remove(runs []ledger.Run) {
 	for some := range slices.Chunk(runs, 1+len(runs)/trial.MaxJobs) {
 		removing.Go(func() {
 			for _, r := range some {
-				if _ = os.RemoveAll(s.inputs(r.Number)); filepath.IsLocal(r.Dir) && !s.pinned(&r) {
+				if filepath.IsLocal(r.Dir) && !s.pinned(&r) {
 					_ = os.RemoveAll(s.folder(&r)) // what stays does no harm
 				}
 			}

@@ -11,7 +11,7 @@ func TestOtherDeploymentsTakeTurnsIfTheyMay(t *testing.T) {
 	s := newSeries([]string{"register", "bank"})
 	for i, want := range []string{"node-gateway", "sharded", "node-etcd", "node-go", "node-gateway"} {
 		if run, err := s.Deployment(i + 1); err != nil || run.Test.System != want {
-			t.Errorf("run %d is %s, %v; want the system %s", i+1, run.Command(""), err, want)
+			t.Errorf("run %d is %s, %v; want the system %s", i+1, run.Line(), err, want)
 		}
 	}
 	for _, s.Deployments = range []bool{false, true} {

@@ -76,16 +76,16 @@ func TestAReplicatedStoreOpensWithAFailoverAndJepsensRecipe(t *testing.T) {
 	runs := firstRuns(t, s)
 	if first, recipe := runs[0], runs[1].Test; !slices.Equal(first.Faults, []string{"partition"}) || !s.FailsOver() ||
 		recipe.Nodes != 5 || recipe.Workload != "list-append" || recipe.Options["log"] == "" || !includes(runs[1].Faults, []string{"kill", "pause", "partition"}) {
-		t.Errorf("the first runs are\n%s\n%s", first.Command(""), runs[1].Command(""))
+		t.Errorf("the first runs are\n%s\n%s", first.Line(), runs[1].Line())
 	}
 	for _, run := range runs[:4] {
 		if run.Test.Disk != "" {
-			t.Errorf("%s has a lossy disk", run.Command(""))
+			t.Errorf("%s has a lossy disk", run.Line())
 		}
 	}
 	s.Learned.Failover = history.Duration(20 * time.Second)
-	if slow := firstRuns(t, s)[1]; slow.Test.Time >= runs[1].Test.Time || !strings.Contains(slow.Command(""), "--pace auto:20s") {
-		t.Errorf("a slow store gets %s", slow.Command(""))
+	if slow := firstRuns(t, s)[1]; slow.Test.Time >= runs[1].Test.Time || slow.Test.Pace != "auto:20s" {
+		t.Errorf("a slow store gets %s", slow.Line())
 	}
 }
 
@@ -102,11 +102,11 @@ func TestStormsShareTheOpeningOnceAFailoverIsMeasured(t *testing.T) {
 	}
 	first, err := storms.Next(2)
 	if pace := first.Test.Pace.Fixed(); err != nil || first.Test.Nodes != 3 || first.Test.Disk != "" || pace < 400*time.Millisecond || pace > time.Second {
-		t.Errorf("the first storm is %s: %v", first.Command(""), err)
+		t.Errorf("the first storm is %s: %v", first.Line(), err)
 	}
 	s.record.Turns[storms.Name]++
 	if second, err := storms.Next(3); err != nil || !slices.Contains(second.Test.Nemesis, "power") {
-		t.Errorf("the second storm is %s: %v", second.Command(""), err)
+		t.Errorf("the second storm is %s: %v", second.Line(), err)
 	}
 	if s, storms = after(time.Minute); storms.Next != nil || s.byPriority()[0].Name != "overlaps" {
 		t.Errorf("a slow store has storms, or continues with %s", s.byPriority()[0].Name)
@@ -123,7 +123,7 @@ func TestOnlyASimulatedSingleNodeHasAShareForRaces(t *testing.T) {
 		t.Fatal("the opening has no races")
 	}
 	if run, err := races.Next(1); err != nil || len(run.Faults) > 0 || !slices.Equal(run.Test.Holds, []string{history.AllHolds}) {
-		t.Errorf("the first is %s: %v", run.Command(""), err)
+		t.Errorf("the first is %s: %v", run.Line(), err)
 	}
 	if racesOf(simulatedFile(t, replicated)).Next != nil || racesOf(newSeries([]string{"register"})).Next != nil {
 		t.Error("a cluster has them too")
@@ -141,7 +141,7 @@ func TestTheOpeningSkewsTheClockOfADeposedLeader(t *testing.T) {
 		spec, err := runspec.FromTest(run.Test, "")
 		cuts := lists.Count(spec.Faults(), func(f history.PlannedFault) bool { return f.Kind == "partition" })
 		if err != nil || run.Test.Workload != "register" || cuts < 2 {
-			t.Errorf("%s has %d partitions: %v", run.Command(""), cuts, err)
+			t.Errorf("%s has %d partitions: %v", run.Line(), cuts, err)
 		}
 	}
 }
@@ -201,7 +201,7 @@ func TestEachWorkloadOfAnApplicationHasItsRequestsSwept(t *testing.T) {
 	for number := 1; s.states(false).Urgent; number++ {
 		run, err := s.states(false).Next(number)
 		if err != nil || !strings.Contains(run.Test.Plan, "on request") {
-			t.Fatalf("%s has the plan %s: %v", run.Command(""), run.Test.Plan, err)
+			t.Fatalf("%s has the plan %s: %v", run.Line(), run.Test.Plan, err)
 		}
 		w, _ := runspec.FindWorkload(run.Test.Workload)
 		used = append(used, w.Needs...)
@@ -220,11 +220,11 @@ func TestRunsOfASlowStoreShareItsBoot(t *testing.T) {
 		b.note(new(ledger.Run), &history.Run{Test: first.Test, Simulation: history.Simulation{SetUpWork: work, Work: 2 * work}})
 		second := b.share(runs[1])
 		if (runspec.BootSeed(second.Test.Seed) == first.Test.Seed) != shares || second.Test.Workload != runs[1].Test.Workload || second.Test.Seed == first.Test.Seed {
-			t.Errorf("after a set-up of %s, the runs are\n%s\n%s", setUp, first.Command(""), second.Command(""))
+			t.Errorf("after a set-up of %s, the runs are\n%s\n%s", setUp, first.Line(), second.Line())
 		}
 		needsDisk := runs[slices.IndexFunc(runs, func(r Run) bool { return r.Test.Disk != "" })]
 		if got := b.share(needsDisk); got.Test.Seed != needsDisk.Test.Seed {
-			t.Errorf("a run that needs a lossy disk has become %s", got.Command(""))
+			t.Errorf("a run that needs a lossy disk has become %s", got.Line())
 		}
 	}
 }

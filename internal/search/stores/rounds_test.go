@@ -68,7 +68,7 @@ func TestARoundCoversTheNode(t *testing.T) {
 		}
 		for _, run := range runs {
 			if run.Style == "" || len(run.Faults) == 0 {
-				t.Errorf("the style does not fit: %s", run.Command(""))
+				t.Errorf("the style does not fit: %s", run.Line())
 			}
 		}
 	}
@@ -78,7 +78,7 @@ func TestLaterRoundsHaveNewRuns(t *testing.T) {
 	r, seen := newRounds(t, 1, nil), make(map[int64]bool)
 	for _, run := range roundRuns(t, r, 6*r.Len()) {
 		if seen[run.Test.Seed] || run.Test.Options["log-store"] == "boltdb" && slices.Contains(run.Faults, "disk-error") {
-			t.Errorf("a repeated or unfit run: %s", run.Command(""))
+			t.Errorf("a repeated or unfit run: %s", run.Line())
 		}
 		seen[run.Test.Seed] = true
 	}
@@ -99,7 +99,7 @@ func TestScriptedRequestsAreFewOnTheNativeEngine(t *testing.T) {
 		}
 		long++
 		if operations := run.Test.Rate * time.Duration(run.Test.Time).Seconds(); operations < 200 || operations > 400 {
-			t.Errorf("%.0f operations in %s", operations, run.Command(""))
+			t.Errorf("%.0f operations in %s", operations, run.Line())
 		}
 	}
 	if long == 0 {
@@ -108,16 +108,16 @@ func TestScriptedRequestsAreFewOnTheNativeEngine(t *testing.T) {
 }
 
 func commandsOf(runs []Run) []string {
-	return lists.Map(runs, func(run Run) string { return run.Command("") })
+	return lists.Map(runs, func(run Run) string { return run.Line().String() })
 }
 
 func TestAPlantedBugGivesNoHint(t *testing.T) {
 	healthy := newRounds(t, 1, nil)
 	want := commandsOf(roundRuns(t, healthy, healthy.Len()))
 	for i, run := range roundRuns(t, newRounds(t, 1, nil, "no-fsync"), len(want)) {
-		before, after, on := strings.Cut(run.Command(""), " --bug no-fsync")
-		if before+after != want[i] || !on && run.Test.System == "node" {
-			t.Errorf("got  %s\nwant %s with the bug", run.Command(""), want[i])
+		on := slices.Equal(run.Test.Bugs, []string{"no-fsync"})
+		if run.Test.Bugs = nil; run.Line().String() != want[i] || !on && run.Test.System == "node" {
+			t.Errorf("got  %s\nwant %s with the bug", run.Line(), want[i])
 		}
 	}
 }
@@ -147,7 +147,7 @@ func TestAWorkloadWithoutAVerdictGetsAFewMoreRuns(t *testing.T) {
 	seeds := []int64{was.Seed}
 	for run, err := a.next(r, record); !errors.Is(err, soak.ErrNoRun); run, err = a.next(r, record) {
 		if err != nil || ledger.Requirement(run.Entry(2)) != record.Required[0] {
-			t.Fatalf("%s: %v", run.Command(""), err)
+			t.Fatalf("%s: %v", run.Line(), err)
 		}
 		seeds = lists.AddOnce(seeds, run.Test.Seed)
 	}

@@ -34,9 +34,9 @@ func TestASeedOfASearchDoesNotDependOnItsRange(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return run.Command("")
+		return run.Line().String()
 	}
-	if alone, later := command(part.Seeds{First: 7, Last: 7}, 1), command(part.Seeds{First: -2, Last: 100}, 10); alone != later || !strings.HasSuffix(alone, "--seed 7") {
+	if alone, later := command(part.Seeds{First: 7, Last: 7}, 1), command(part.Seeds{First: -2, Last: 100}, 10); alone != later || !strings.Contains(alone, " --seed 7 ") {
 		t.Errorf("seed 7 is\n%s\nand in a wider range\n%s", alone, later)
 	}
 }

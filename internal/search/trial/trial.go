@@ -43,6 +43,8 @@ type Trial struct {
 	Store string
 	// Known holds the crash points that earlier runs have tried, for a run on real nodes.
 	Known history.CrashPoints
+	// Unshrunk is the command line of the run that this one is shrunk from, if any.
+	Unshrunk string
 	// EndEarly lets a simulated run end at its first violation.
 	EndEarly bool
 	Repeat   Repeat
@@ -94,6 +96,7 @@ func (t Trial) Spec() (runspec.Spec, error) {
 		s.System, err = runspec.WithImage(s.System, t.Build.Image)
 	}
 	s.Origin, s.Recorded, s.Test.Branch, s.Test.Brief = t.Build.Origin, t.Faults, t.Test.Branch, t.Test.Brief
+	s.Unshrunk = t.Unshrunk
 	return s, err
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // commands returns the command lines for the files in a run directory. They work in that directory,
-// on any machine that has rift.
+// on any machine that has rift. The exception is the last, which works in the checkout.
 func commands(run *history.Run, verdict checker.Verdict) []render.Command {
 	if run.Dir == "" {
 		return nil
@@ -33,13 +33,13 @@ func commandsHere(run *history.Run, verdict checker.Verdict) []render.Command {
 	if run.Dir == "" {
 		return nil
 	}
-	return place{program: shell.Program(), folder: folderOf(run), brief: true}.commands(run, verdict)
+	return place{program: shell.Program(), folder: folderOf(run), brief: true, typed: true}.commands(run, verdict)
 }
 
 // Commands returns the command lines for a run whose directory is at dir, or is unusable if dir is
 // empty.
 func Commands(run *history.Run, verdict checker.Verdict, dir string) []render.Command {
-	return place{program: shell.Program(), folder: dir}.commands(run, verdict)
+	return place{program: shell.Program(), folder: dir, typed: true}.commands(run, verdict)
 }
 
 // folderOf resolves the path of the run directory, since store/latest will soon point elsewhere.
@@ -64,7 +64,8 @@ func home(run *history.Run) string {
 type place struct {
 	program string // how rift is started there
 	folder  string // the path of the run directory there; empty if it is unusable
-	brief   bool   // whether to leave out long lines of flags where a short line does the same
+	brief   bool   // whether to leave out the commands that only add to report.html
+	typed   bool   // whether that is this shell
 }
 
 // commands returns only the command lines that rift would accept for this run.
@@ -97,20 +98,41 @@ func (p place) commands(run *history.Run, verdict checker.Verdict) (list []rende
 		}
 	}
 	add("judge it again", "Recheck", "checks the recorded history again, without a new run", "check")
-	if standsAlone(t) && !(p.brief && (simulated || broken)) {
-		list = append(list, render.Command{
-			ID: "repeat it anywhere", Name: "Rerun anywhere", Value: p.program + strings.TrimPrefix(t.Command, "rift"),
-			Doc: "runs the same seed, without needing the run directory",
-		})
-	}
-	return list
+	return append(list, p.rerun(t)...)
 }
 
-// standsAlone reports whether a run's recorded command line needs no local file, such as a plan or
-// a binary.
-func standsAlone(t history.Test) bool {
-	return strings.HasPrefix(t.Command, "rift ") && !strings.Contains(t.Command, " --bin ") &&
-		t.Plan == "" && len(t.Ops) == 0 && t.SystemFile == "" && t.Upgrade+t.UpgradeFrom == "" && t.Exec == nil
+// splitRerun separates the command with rerunID from those that need the run directory.
+func splitRerun(all []render.Command) (inDir, anywhere []render.Command) {
+	if last := len(all) - 1; last >= 0 && all[last].ID == rerunID {
+		return all[:last:last], all[last:]
+	}
+	return all, nil
+}
+
+// InDir returns the page's commands that need the run directory.
+func (p Page) InDir() []render.Command {
+	inDir, _ := splitRerun(p.Commands)
+	return inDir
+}
+
+// Anywhere returns the page's command that needs only the checkout, if it has one.
+func (p Page) Anywhere() []render.Command {
+	_, anywhere := splitRerun(p.Commands)
+	return anywhere
+}
+
+// rerunID identifies the command that needs no run directory.
+const rerunID = "repeat it anywhere"
+
+// rerun returns the command that needs only the checkout, if the run has recorded one.
+func (p place) rerun(t history.Test) []render.Command {
+	if t.Command == "" {
+		return nil
+	}
+	if p.typed {
+		t.Command = shell.Typed(t.Command)
+	}
+	return []render.Command{{ID: rerunID, Name: "Rerun anywhere", Value: t.Command, Doc: t.CommandDoc()}}
 }
 
 // notSimulated lists the workloads that need real nodes.

@@ -13,12 +13,10 @@ import (
 
 func TestCommandsFitTheRun(t *testing.T) {
 	nodes := history.Test{System: "node", Cluster: "local", Command: "rift run --seed 1"}
-	simulated, etcd, file, planned, program := nodes, nodes, nodes, nodes, nodes
+	simulated, etcd, file := nodes, nodes, nodes
 	simulated.Cluster, simulated.Command = history.Simulated, "rift sim --seed 1"
 	etcd.System = "etcd"
 	file.System, file.SystemFile = "kv", "kv.yaml"
-	planned.Plan = "at 1s kill for 1s"
-	program.Command += " --bin ./node"
 	for _, tc := range []struct {
 		what    string
 		test    history.Test
@@ -30,14 +28,12 @@ func TestCommandsFitTheRun(t *testing.T) {
 		{"simulated", simulated, checker.Invalid, "rift replay ., rift shrink ., rift replay --branches 8 ., rift check ., rift sim --seed 1"},
 		{"simulated and valid", simulated, checker.Valid, "rift replay ., rift check ., rift sim --seed 1"},
 		{"of another system", etcd, checker.Invalid, "rift replay ., rift shrink ., rift sim --from ., rift check ., rift run --seed 1"},
-		{"of a system from a file", file, checker.Invalid, "rift replay ., rift shrink ., rift sim --from ., rift check ."},
+		{"of a system from a file", file, checker.Invalid, "rift replay ., rift shrink ., rift sim --from ., rift check ., rift run --seed 1"},
 		{
 			"of simulated programs",
 			history.Test{Command: "rift sim kv.yaml", SystemFile: "kv.yaml", Cluster: history.Simulated, Engine: history.Native},
-			checker.Invalid, "rift replay ., rift shrink ., rift replay --branches 8 ., rift replay --stop-at violation ., rift replay --debug ., rift check .",
+			checker.Invalid, "rift replay ., rift shrink ., rift replay --branches 8 ., rift replay --stop-at violation ., rift replay --debug ., rift check ., rift sim kv.yaml",
 		},
-		{"with a plan, which its folder has", planned, checker.Unknown, "rift check ."},
-		{"of a program, which its folder has", program, checker.Valid, "rift check ."},
 		{"a history of another program", history.Test{}, checker.Invalid, "rift check ."},
 	} {
 		if got := values(commands(&history.Run{Dir: "d", Test: tc.test}, tc.verdict)); got != tc.want {
@@ -62,7 +58,7 @@ func TestCommandsHereNameTheRunItself(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := history.Run{Dir: filepath.Join("my store", "latest"), Test: history.Test{System: "etcd", Cluster: "docker", Command: "rift run --seed 1"}}
-	const want = "rift replay 'my store/set/1', rift shrink 'my store/set/1', rift sim --from 'my store/set/1', rift check 'my store/set/1'"
+	const want = "rift replay 'my store/set/1', rift shrink 'my store/set/1', rift sim --from 'my store/set/1', rift check 'my store/set/1', rift run --seed 1"
 	if got := values(commandsHere(&run, checker.Invalid)); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"rift/checker"
 	"rift/harness/history"
+	"rift/internal/base/lists"
 	"rift/internal/prose"
 	"rift/internal/search/ledger/finding"
 	"rift/reports/internal/render"
@@ -24,12 +25,15 @@ func WriteJUnit(w io.Writer, run *history.Run, rep checker.Report) error {
 		Time:       render.JUnitTime(run.Length()),
 		Properties: junitProperties(run, rep),
 	}
+	again := lists.Join(place{}.rerun(run.Test), "", func(c render.Command) string {
+		return "# This " + c.Doc + "\n" + prose.Visible(c.Value) + "\n"
+	})
 	for _, r := range results {
 		c := render.JUnitCase{Name: r.Checker, Class: suite.Name}
 		switch r.Verdict {
 		case checker.Invalid:
 			suite.Failures++
-			c.Failure = &render.JUnitProblem{Message: r.Summary, Type: "invalid", Body: "\n" + explain(r.Anomalies)}
+			c.Failure = &render.JUnitProblem{Message: r.Summary, Type: "invalid", Body: "\n" + explain(r.Anomalies) + again}
 		case checker.Valid:
 			c.Out = r.Summary
 		default:
@@ -45,7 +49,7 @@ func junitProperties(run *history.Run, rep checker.Report) []render.JUnitPropert
 	list := append(render.JUnitProperties(rep.Verdict, rep.Reason, facts(run, rep)), render.JUnitSuspicions(suspicions(rep))...)
 	again := commands(run, rep.Verdict)
 	if len(again) > 0 {
-		list = append(list, render.JUnitProperty{Name: "commands", Value: "run them in the directory that contains this file"})
+		list = append(list, render.JUnitProperty{Name: "commands", Value: fmt.Sprintf("run them in the directory that contains this file, but '%s' in your checkout", rerunID)})
 	}
 	for _, c := range again {
 		list = append(list, render.JUnitProperty{Name: c.ID, Value: c.Value})

@@ -76,7 +76,10 @@ func markdown(p Page) string {
 		b.WriteString(render.MarkdownTable(latencyRows(p.Latencies)))
 	}
 	b.WriteString("</details>\n\n")
-	commands := lists.Map(p.Commands, func(c render.Command) string { return c.Value })
+	for _, c := range p.Anywhere() {
+		b.WriteString("This " + c.Doc + ":\n\n" + render.MarkdownCode("sh", []string{c.Value}) + "\n")
+	}
+	commands := lists.Map(p.InDir(), func(c render.Command) string { return c.Value })
 	if len(commands) > 0 {
 		b.WriteString("Run these in the run directory (in CI, download the job's artifact first):\n\n" + render.MarkdownCode("sh", commands))
 	}

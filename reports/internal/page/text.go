@@ -33,7 +33,11 @@ func WriteSummary(w io.Writer, run *history.Run, rep checker.Report) error {
 		p.Line("%s", r.Name)
 		p.Rows(r.timeline(p.Columns))
 		p.Suspicions(r.Suspicions)
-		p.commands(r.Commands[:min(len(r.Commands), 1)])
+		if first := r.InDir(); r.Verdict == checker.Valid {
+			p.commands(first[:min(len(first), 1)])
+		} else {
+			p.commands(slices.Concat(first[:min(len(first), 1)], r.Anywhere()))
+		}
 		return p.Err
 	}
 	const notes, steps, exchanges, width = 3, 6, 7, 100
@@ -73,12 +77,14 @@ func WriteSummary(w io.Writer, run *history.Run, rep checker.Report) error {
 	return p.Err
 }
 
-// briefCommands returns the first commands for a run, and the one that prints its whole report.
+// briefCommands returns the first commands for a run, the one that prints its whole report, and the
+// one that needs no run directory.
 func briefCommands(run *history.Run, all []render.Command) []render.Command {
 	if run.Dir == "" {
 		return nil
 	}
-	return append(all[:min(len(all), 2):min(len(all), 2)], render.Command{Name: "Details", Value: shell.Rift("report", folderOf(run))})
+	inDir, anywhere := splitRerun(all)
+	return slices.Concat(inDir[:min(len(inDir), 2)], []render.Command{{Name: "Details", Value: shell.Rift("report", folderOf(run))}}, anywhere)
 }
 
 // printer prints the sections of a report.
@@ -140,8 +146,10 @@ func (p printer) report(r Page) {
 	p.Verdict(r.Verdict, prose.Lead(r.Reason))
 }
 
-// commands prints each command next to its name, or below it if any line would be too long.
-func (p printer) commands(list []render.Command) {
+// commands prints each command next to its name, or below it if any line would be too long. The
+// long one that needs no run directory comes last, below what it does.
+func (p printer) commands(all []render.Command) {
+	list, anywhere := splitRerun(all)
 	names, longest := 0, 0
 	for _, c := range list {
 		names, longest = max(names, len(c.Name)), max(longest, len(c.Value))
@@ -154,6 +162,10 @@ func (p printer) commands(list []render.Command) {
 			continue
 		}
 		p.Command(fmt.Sprintf("  %-*s   ", names, c.Name), c.Value)
+	}
+	for _, c := range anywhere {
+		p.Line("  Without the results, this %s:", c.Doc)
+		p.Command("    ", c.Value)
 	}
 }
 

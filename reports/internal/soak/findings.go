@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"rift/harness/history"
 	"rift/internal/base/cli/plural"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/lists"
@@ -107,40 +106,29 @@ func replayable(r ledger.Run) bool {
 	if strings.Contains(r.Command, " --hosts ") {
 		return false
 	}
-	simulated := strings.HasPrefix(r.Command, "rift sim ")
-	return r.Report() != "" && (r.Outcome == ledger.OutcomeInvalid || simulated && r.Outcome == ledger.OutcomeUnknown)
+	return r.Report() != "" && (r.Outcome == ledger.OutcomeInvalid || ledger.IsSimulated(r) && r.Outcome == ledger.OutcomeUnknown)
 }
 
-// again returns the command line that reproduces a run of the soak in dir. It works in the current
-// directory. A gate follows a change to the code, so its run is repeated with the current build.
-func (s summary) again(r ledger.Run, dir string) string {
-	if replayable(r) && !s.IsGate() {
-		return shell.Rift("replay", filepath.Join(dir, r.Dir))
-	}
-	return shell.Typed(r.Command)
-}
+// timingVaries is said of the command for a run on real nodes.
+const timingVaries = "on real nodes the timing varies"
 
 // commands returns the command lines that reproduce a run, the shortest first. Summaries may be
 // read on another machine, so each says where it works.
-func (s summary) commands(r ledger.Run) (list []render.Command) {
+func commands(r ledger.Run) (list []render.Command) {
 	if replayable(r) {
 		list = append(list, render.Command{Name: "Replay", Doc: "in the soak’s directory", Value: shell.Line([]string{"rift", "replay", r.Dir})})
 	}
-	switch {
-	case s.standsAlone() && !strings.Contains(r.Command, " --plan ") && !strings.Contains(r.Command, history.KnownPointsFile):
-		list = append(list, render.Command{Name: "Rerun anywhere", Value: r.Command})
-	case len(list) == 0:
-		list = append(list, render.Command{Name: "Rerun, in the directory where the soak was started", Value: r.Command})
+	if r.Command == "" {
+		return list
 	}
-	return list
+	anywhere := render.Command{Name: "Rerun anywhere, with only your checkout", Value: r.Command}
+	if !ledger.IsSimulated(r) {
+		anywhere.Name += "; " + timingVaries
+	}
+	return append(list, anywhere)
 }
 
 // scriptOf returns a command as lines of a shell script, with its name as a comment.
 func scriptOf(c render.Command) []string {
 	return []string{"# " + strings.TrimSuffix(c.Name+", "+c.Doc, ", "), prose.Visible(c.Value)}
-}
-
-// standsAlone reports whether the recorded command lines name no file, such as a system file.
-func (s summary) standsAlone() bool {
-	return s.Command == nil && !strings.ContainsAny(s.System, "./") && s.Flags["bin"] == "" && s.Flags["upgrade"]+s.Flags["upgrade-from"] == ""
 }

@@ -58,8 +58,8 @@ type page struct {
 	frame
 }
 
-// Again returns the shortest command that reproduces a run.
-func (p page) Again(r ledger.Run) render.Command { return p.commands(r)[0] }
+// Again returns the commands that reproduce a run.
+func (page) Again(r ledger.Run) []render.Command { return commands(r) }
 
 // Index returns the cards that the page's header names, so that the first screen has them all.
 func (p page) Index() []card {

@@ -34,8 +34,11 @@ func WriteJUnit(w io.Writer, soak *ledger.Soak) error {
 			Class: suite.Name + "." + r.Workload,
 			Time:  render.JUnitTime(time.Duration(r.Took)),
 		}
-		body := fmt.Sprintf("\n%s\n%s\n", prose.Visible(r.Reason), strings.Join(slices.Concat(lists.Map(s.commands(r), scriptOf)...), "\n"))
+		body := fmt.Sprintf("\n%s\n%s\n", prose.Visible(r.Reason), strings.Join(slices.Concat(lists.Map(commands(r), scriptOf)...), "\n"))
 		for _, f := range slices.Concat(r.Failures, r.Misbehaviour) {
+			if f.Command != "" && f.Command != r.Command {
+				body += strings.Join(scriptOf(render.Command{Name: "Rerun its shrunk form anywhere", Value: f.Command}), "\n") + "\n"
+			}
 			for _, line := range lists.Map(f.Output, prose.Visible) {
 				body += line + "\n"
 			}

@@ -44,11 +44,11 @@ func (o outline) markdownCard(c card) string {
 	if text += paragraph(c.Seen, c.Warning); c.Run.Number == 0 {
 		return text
 	}
-	commands := lists.Map(o.commands(c.Run), func(command render.Command) string { return render.MarkdownCode("sh", scriptOf(command)) + "\n" })
-	if text += commands[0]; len(c.Story) == 0 {
+	text += lists.Join(commands(c.Run), "", func(command render.Command) string { return render.MarkdownCode("sh", scriptOf(command)) + "\n" })
+	if len(c.Story) == 0 {
 		return text
 	}
-	return text + folded("What happened, step by step", render.MarkdownSteps(c.Story)+paragraph(c.Basis)+strings.Join(commands[1:], ""))
+	return text + folded("What happened, step by step", render.MarkdownSteps(c.Story)+paragraph(c.Basis))
 }
 
 // paragraph returns some untrusted sentences as a paragraph, or "" if they are empty.

@@ -22,6 +22,10 @@ const baseWords, cardWords = 70, 120
 // maxCards is how many cards of a section a terminal's summary shows with more than their titles.
 const maxCards = 5
 
+// uncounted is the rank of a command that is always printed. It is copied and not read, so it takes
+// no words from the rest.
+const uncounted rank = -1
+
 // A piece is some lines for a terminal.
 type piece struct {
 	rank  rank
@@ -118,7 +122,7 @@ func fit(pieces []piece, words int) (kept []piece) {
 		}
 	}
 	for i, one := range pieces {
-		if keeps[i] {
+		if keeps[i] || one.rank == uncounted {
 			kept = append(kept, one)
 		}
 	}
@@ -152,15 +156,34 @@ func (s *screen) card(c card) {
 	if s.full {
 		s.line(essential, indent, c.Basis)
 	}
+	replays := replayable(c.Run) && !s.IsGate() // after a gate, the user changes the build
 	s.add(essential, func(p *render.Printer) {
 		if report := c.Run.Report(); report != "" {
 			p.Line("%sreport     %s", indent, filepath.Join(s.dir, report))
 		}
-		p.Command(indent+"reproduce  ", s.again(c.Run, s.dir))
-		if command := s.shrinkCommand(c.group, s.dir); command != "" && s.full {
-			p.Command(indent+"shrink     ", command)
+		if replays {
+			p.Command(indent+"reproduce  ", shell.Rift("replay", filepath.Join(s.dir, c.Run.Dir)))
 		}
 	})
+	if replays {
+		s.rerun(c.Run, indent+"anywhere   ")
+	} else {
+		s.rerun(c.Run, indent+"reproduce  ")
+	}
+	if command := s.shrinkCommand(c.group, s.dir); command != "" && s.full {
+		s.add(essential, func(p *render.Printer) { p.Command(indent+"shrink     ", command) })
+	}
+}
+
+// rerun adds the command that repeats a run in a checkout, if the run has one.
+func (s *screen) rerun(r ledger.Run, label string) {
+	if r.Command == "" {
+		return
+	}
+	s.add(uncounted, func(p *render.Printer) { p.Command(label, shell.Typed(r.Command)) })
+	if !ledger.IsSimulated(r) {
+		s.line(essential, strings.Repeat(" ", len(label)), "("+timingVaries+")")
+	}
 }
 
 func (s *screen) details(p *render.Printer) {

@@ -56,6 +56,7 @@ var flagSections = []section{
 	{"Many runs", "runs seed seeds tries jobs part keep-going give-up base"},
 	{"Other machines", "cluster hosts namespace context image trust"},
 	{"Results", "name store keep keep-all disk-budget"},
+	{"Repeating a run", "build rest"},
 }
 
 // allFlag asks for the whole help: every command, or all about one command.

@@ -15,6 +15,7 @@ import (
 	"rift/cmd/internal/command"
 	"rift/harness"
 	"rift/harness/history"
+	"rift/harness/sim"
 	"rift/harness/sim/native"
 	"rift/internal/base/build"
 	"rift/internal/base/cli/shell"
@@ -36,7 +37,7 @@ const defaultTestTime = "5m"
 // The flags that apply to a command, besides those that always do.
 var (
 	execSoakFlags = []string{"time", "runs", "jobs", "part", "run-time", "keep", "disk-budget", "give-up", "known", "resume", "crash-states", "nemesis"}
-	execSimFlags  = []string{"time", "plan", "holds", runspec.DelaysFlag, runspec.OnlyFlag, runspec.SurroundingsFlag, "seeds", "jobs", "keep-going", "keep-all", "give-up"}
+	execSimFlags  = []string{"time", "plan", "holds", delaysFlag, onlyFlag, surroundingsFlag, "seeds", "jobs", "keep-going", "keep-all", "give-up"}
 )
 
 // build returns the programs of a command, if this machine can simulate them.
@@ -110,7 +111,7 @@ func (a app) simCommandLine(c *cobra.Command, o *simFlags, cmd suite.Command) er
 	specs, err := a.specsOf(c.Context(), cmd, options, o)
 	for _, s := range specs {
 		if err == nil && c.Context().Err() == nil {
-			err = a.simulate(c.Context(), a.Runner(history.Simulated, o.store), s)
+			err = a.simulate(c.Context(), a.Runner(history.Simulated, o.store), s, sim.Early{})
 		}
 	}
 	return err
@@ -129,7 +130,7 @@ func (a app) specsOf(ctx context.Context, c suite.Command, o runspec.Options, fl
 	}
 	around, err := history.ParseSurroundings(flags.surroundings)
 	if err != nil {
-		return nil, usage.Errorf("--%s: %w", runspec.SurroundingsFlag, err)
+		return nil, usage.Errorf("--%s: %w", surroundingsFlag, err)
 	}
 	programs, err := a.build(ctx, c)
 	for _, e := range programs {
@@ -148,9 +149,9 @@ func (a app) specsOf(ctx context.Context, c suite.Command, o runspec.Options, fl
 func parseDelays(text string) (*history.Delays, error) {
 	var d history.Delays
 	var last string
-	text, d.InCode = strings.CutSuffix(text, runspec.InCodeSuffix)
+	text, d.InCode = strings.CutSuffix(text, ",code")
 	if _, err := fmt.Sscanf(text, "%d,%d,%s", &d.Skip, &d.Count, &last); err != nil || d.Last.UnmarshalText([]byte(last)) != nil {
-		return nil, usage.Errorf("invalid --%s %q: must be two counts and a duration, such as 10,12,1ms", runspec.DelaysFlag, text)
+		return nil, usage.Errorf("invalid --%s %q: must be two counts and a duration, such as 10,12,1ms", delaysFlag, text)
 	}
 	return &d, nil
 }

@@ -17,9 +17,11 @@ import (
 	"rift/cmd/internal/command"
 	"rift/cmd/internal/program/reexec"
 	"rift/harness/history"
+	"rift/harness/sim"
 	"rift/internal/base/cli/shell"
 	"rift/internal/base/cli/terminal"
 	"rift/internal/base/cli/usage"
+	"rift/internal/search/trial/rerun"
 	"rift/internal/search/trial/runner"
 	"rift/internal/search/trial/runspec"
 	"rift/internal/systemfile"
@@ -49,6 +51,9 @@ any store, with the defaults of 'rift sim'.`,
   rift run --bug stale-read --time 20s`,
 		Args: command.OptionalSystem,
 		RunE: func(c *cobra.Command, _ []string) error {
+			if rerun.IsGiven(c.Flags()) {
+				return a.rerun(c, &o, cluster)
+			}
 			if cluster != history.Simulated {
 				return a.run(c, &o, cluster)
 			}
@@ -67,7 +72,7 @@ const clusterHelp = "where to run the nodes: sim, docker, local, ssh, kubernetes
 
 // checkCluster validates --cluster for such a command, and rejects flags that need another one.
 func checkCluster(flags *pflag.FlagSet, cluster string) error {
-	for _, name := range []string{"engine", "schedule", "holds", "date", runspec.KnownPointsFlag} {
+	for _, name := range []string{"engine", "schedule", "holds", "date", knownPointsFlag} {
 		if f := flags.Lookup(name); f != nil && f.Value.String() != f.DefValue && cluster != history.Simulated {
 			return usage.Errorf("--%s needs --cluster sim", name)
 		}
@@ -119,7 +124,7 @@ func (a app) simulateInstead(ctx context.Context, o *simFlags, noNodes error) er
 	if len(missing) > 0 {
 		fmt.Fprintf(a.Out, "skipping faults that the simulation does not support: %s\n", strings.Join(missing, ", "))
 	}
-	return a.simulate(ctx, a.Runner("", o.store), spec)
+	return a.simulate(ctx, a.Runner("", o.store), spec, sim.Early{})
 }
 
 // askForTheRest runs rift init to prompt for what a Compose file leaves open. It does not run the

@@ -21,6 +21,7 @@ import (
 	"rift/internal/base/cli/usage"
 	"rift/internal/search/replay"
 	"rift/internal/search/trial"
+	"rift/internal/search/trial/rerun"
 	"rift/internal/search/trial/runner"
 	"rift/internal/search/trial/runspec"
 )
@@ -30,6 +31,14 @@ const engineHelp = "how simulated nodes run: native (unmodified programs), wasm 
 
 // dateHelp describes --date.
 const dateHelp = "when the simulated clocks of unmodified programs begin, such as 2030-06-15T14:00:00Z (default: $" + runspec.DateVariable + ", or " + runspec.DefaultDay + ")"
+
+// These hidden flags are in the command lines that stored runs of earlier releases show.
+const (
+	knownPointsFlag  = "known-points"
+	delaysFlag       = "delays"
+	onlyFlag         = "only-test"
+	surroundingsFlag = "surroundings"
+)
 
 // simFlags are the flags of rift sim. rift run has all but from and search.
 type simFlags struct {
@@ -74,6 +83,9 @@ Faults of wasm: ` + strings.Join(sim.Kinds(), ", ") + `.`,
   rift sim --seeds 1..100000 --part 3/100`,
 		Args: command.SystemOrCommand,
 		RunE: func(c *cobra.Command, _ []string) error {
+			if rerun.IsGiven(c.Flags()) {
+				return a.rerun(c, &o, history.Simulated)
+			}
 			if o.from != "" && !o.search.part.Whole() {
 				return usage.Errorf("--from and --part cannot be used together")
 			}
@@ -99,10 +111,10 @@ func (o *simFlags) add(c *cobra.Command) {
 	o.search.add(c)
 	c.Flags().StringVar(&o.from, "from", "", "run directory of a test on real nodes, to try to reproduce with the same faults")
 	command.CheckFlag(c, &o.check)
-	c.Flags().StringVar(&o.delays, runspec.DelaysFlag, "", "which of a command's holds take effect, and the longest time of the last")
-	c.Flags().StringVar(&o.onlyTest, runspec.OnlyFlag, "", "the only one of a command's tests that runs")
-	c.Flags().StringVar(&o.surroundings, runspec.SurroundingsFlag, "", "a command's time of day, its time zone, and its order of files, tests and ports")
-	_ = errors.Join(c.Flags().MarkHidden(runspec.DelaysFlag), c.Flags().MarkHidden(runspec.OnlyFlag), c.Flags().MarkHidden(runspec.SurroundingsFlag)) // they exist
+	c.Flags().StringVar(&o.delays, delaysFlag, "", "which of a command's holds take effect, and the longest time of the last")
+	c.Flags().StringVar(&o.onlyTest, onlyFlag, "", "the only one of a command's tests that runs")
+	c.Flags().StringVar(&o.surroundings, surroundingsFlag, "", "a command's time of day, its time zone, and its order of files, tests and ports")
+	_ = errors.Join(c.Flags().MarkHidden(delaysFlag), c.Flags().MarkHidden(onlyFlag), c.Flags().MarkHidden(surroundingsFlag)) // they exist
 	command.Alias(c, "run-time", "time")
 	useSimDefaults(c.Flags())
 }
@@ -115,10 +127,11 @@ func (o *simFlags) addTest(c *cobra.Command) {
 	f.StringVar(&o.test.Engine, "engine", runspec.Engines[0], engineHelp)
 	f.Var(&o.test.Date, "date", dateHelp)
 	f.StringSliceVar(&o.test.Holds, "holds", nil, "`functions` in which unmodified programs' threads are held to expose races, or all, or none (default: the seed decides)")
-	f.StringVar(&o.points, runspec.KnownPointsFlag, "", "file with the crash points that a soak had tried before this run")
-	_ = f.MarkHidden(runspec.KnownPointsFlag) // the flag exists
+	f.StringVar(&o.points, knownPointsFlag, "", "file with the crash points that a soak had tried before this run")
+	_ = f.MarkHidden(knownPointsFlag) // the flag exists
 	f.Lookup("bin").Usage = "node program to use instead of the system's own; for WebAssembly nodes, instead of node.wasm"
 	command.StoreFlag(c, &o.store)
+	rerun.AddFlags(f)
 }
 
 // useSimDefaults changes the defaults that differ for simulated runs.
@@ -148,7 +161,7 @@ func (a app) sim(c *cobra.Command, o *simFlags) error {
 	case o.search.seeds != "":
 		return a.search(c, o, spec)
 	}
-	return a.simulate(ctx, a.Runner(history.Simulated, o.store), spec)
+	return a.simulate(ctx, a.Runner(history.Simulated, o.store), spec, sim.Early{})
 }
 
 // simulateFrom tries to reproduce a run on real nodes.
@@ -203,13 +216,13 @@ func (o *simFlags) readPoints() error {
 		err = json.Unmarshal(text, &o.test.KnownPoints)
 	}
 	if err != nil {
-		return usage.Errorf("--%s %s: %w", runspec.KnownPointsFlag, o.points, err)
+		return usage.Errorf("--%s %s: %w", knownPointsFlag, o.points, err)
 	}
 	return nil
 }
 
 // simulate runs one simulated test. It prints a notice if loading the node program takes long.
-func (a app) simulate(ctx context.Context, r runner.Runner, s runspec.Spec) error {
+func (a app) simulate(ctx context.Context, r runner.Runner, s runspec.Spec, early sim.Early) error {
 	printed := make(chan struct{})
 	late := time.AfterFunc(2*time.Second, func() {
 		defer close(printed)
@@ -223,7 +236,7 @@ func (a app) simulate(ctx context.Context, r runner.Runner, s runspec.Spec) erro
 		return err
 	}
 	defer program.Close(context.WithoutCancel(ctx))
-	made, err := r.Simulate(ctx, s, program, sim.Early{})
+	made, err := r.Simulate(ctx, s, program, early)
 	if err != nil {
 		return err
 	}

@@ -91,8 +91,8 @@ func (b bench) quietRun(ctx context.Context, on []string) (quiet, error) {
 var seedFlag = regexp.MustCompile(`--seed \d+`)
 
 func (b bench) repeat(ctx context.Context, f failure, on []string, offset int) (repeated, error) {
-	if !settingFlag.MatchString(f.Command) {
-		return repeated{}, fmt.Errorf("cannot switch the mutants of %s", f.Command)
+	if !settingFlag.MatchString(f.Command) { // the setting is packed, and a flag overrides it
+		f.Command += " --set " + setting(on)
 	}
 	command := seedFlag.ReplaceAllStringFunc(settingFlag.ReplaceAllString(f.Command, setting(on)), func(flag string) string {
 		seed, _ := strconv.Atoi(strings.Fields(flag)[1])

@@ -21,7 +21,6 @@ import (
 
 	"rift/cmd/internal/dev/tool"
 	"rift/internal/search/soak"
-	"rift/internal/search/trial/runspec"
 )
 
 var (
@@ -78,7 +77,7 @@ func measure(ctx context.Context) error {
 // perform performs a run, and prints its verdict. It returns an error unless that is valid or
 // unknown.
 func perform(ctx context.Context, r soak.Run, counters, store string) error {
-	cmd := tool.Command(ctx, filepath.Join(*dir, "rift"), append(runspec.Args(r.Test, r.Program, ""), "--store", store)...)
+	cmd := tool.Command(ctx, filepath.Join(*dir, "rift"), append(r.Line().Args(), "--store", store)...)
 	cmd.Env = append(os.Environ(), "GOCOVERDIR="+counters)
 	began := time.Now()
 	printed, err := cmd.CombinedOutput()
@@ -99,5 +98,5 @@ func perform(ctx context.Context, r soak.Run, counters, store string) error {
 	if code == 2 {
 		return nil
 	}
-	return fmt.Errorf("%s: %w", r.Command(""), err)
+	return fmt.Errorf("%s: %w", r.Line(), err)
 }

@@ -58,7 +58,7 @@ func TestWhereNodesCanRunNowhereTheTestIsSimulated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again := "rift sim --workload set --system node --name laptop --nemesis kill,partition --time 5s"; !strings.HasPrefix(made.Test.Command, again) {
+	if again := " -w set --nemesis kill,partition "; !strings.HasPrefix(made.Test.Command, "rift sim node ") || !strings.Contains(made.Test.Command, again) {
 		t.Errorf("it is made again by %s; want %s", made.Test.Command, again)
 	}
 	if test := made.Test; test.Cluster != history.Simulated || test.Seed != 1 || test.Rate != 50 || test.Nodes != 3 || len(made.Evidence) == 0 {

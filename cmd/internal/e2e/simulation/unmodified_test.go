@@ -163,7 +163,7 @@ func TestASimulatedRunRepeatsWithTheCrashPointsThatItsSoakKnew(t *testing.T) {
 	}
 	second := record.Runs[1]
 	dir := filepath.Join(store, "night", second.Dir)
-	if !strings.Contains(second.Command, filepath.Join(dir, history.KnownPointsFile)) {
+	if len(history.LoadRecords(dir).Test.KnownPoints) == 0 {
 		t.Fatalf("the second run knows no crash points: %s", second.Command)
 	}
 	if _, out, errOut := e2e.Rift(t, "replay", dir, "--store", t.TempDir()); !strings.Contains(out, "byte-identical") {

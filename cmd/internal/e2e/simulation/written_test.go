@@ -73,10 +73,8 @@ func TestFlagsOverrideTheSystemFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, test := range []history.Test{run.Test, replay.Test} {
-		for _, want := range flags {
-			if got := runspec.Command(test, "", ""); !strings.Contains(got, want) {
-				t.Errorf("no %s in %s", want, got)
-			}
+		if test.KeepQuorum || test.Nodes != 5 || test.OpTimeout.String() != "1s" || test.Pace != history.AutoPace || test.Promises != "read-committed" {
+			t.Errorf("%q give %+v", flags, test)
 		}
 	}
 }

@@ -45,6 +45,7 @@ func TestAShortSummaryQuotesTheErrorOfAStore(t *testing.T) {
 		"soak", "kv.yaml", "--store", store, "--name", "night", "--seed", "1", "--jobs", "1", "--runs", "1",
 		"--workloads", "durability", "--nemesis", "none", "--disk", "host", "--run-time", "1s", "--rate", "30", "--concurrency", "1",
 	}, `Clue: n1 logged “ERROR: the index is corrupt”`, `reproduce +\S+ replay `)
+	out = regexp.MustCompile(`anywhere +\S+ sim kv.yaml .*`).ReplaceAllString(out, "") // it is not for reading
 	if summary := out[regexp.MustCompile(`\n. INVALID`).FindStringIndex(out)[0]:]; len(strings.Fields(summary)) > 200 {
 		t.Errorf("the summary is too long:%s", summary)
 	}

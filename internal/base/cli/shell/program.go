@@ -2,6 +2,7 @@ package shell
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 )
@@ -40,12 +41,26 @@ func Program() string {
 // Rift returns a command line for this program, with its arguments quoted where needed.
 func Rift(args ...string) string { return Program() + " " + Line(args) }
 
-// Typed replaces the leading "rift" of a recorded command line with [Program].
+// Typed replaces the leading "rift" of a recorded command line with [Program]. The line must also
+// work in another clone, so it gets an absolute path only if no other leads to the program.
 func Typed(recorded string) string {
-	if args, is := strings.CutPrefix(recorded, "rift "); is {
-		return Program() + " " + args
+	args, is := strings.CutPrefix(recorded, "rift ")
+	if !is {
+		return recorded
 	}
-	return recorded
+	program, sudo := strings.CutPrefix(Program(), "sudo ")
+	if path := strings.Trim(program, "'"); filepath.IsAbs(path) {
+		here, _ := os.Getwd() // or no path is below it
+		if below, ok := strings.CutPrefix(path, here+"/"); ok && here != "" {
+			program = Quote("./" + below)
+		} else if found, _ := exec.LookPath(filepath.Base(path)); found == path && !sudo {
+			program = Quote(filepath.Base(path))
+		}
+	}
+	if sudo {
+		program = "sudo " + program
+	}
+	return program + " " + args
 }
 
 // Advice replaces "rift" with [Program] in every backquoted command in text.

@@ -56,6 +56,8 @@ type Failure struct {
 	// Shrunk is the directory of a smaller run with this failure, relative to that of its own run.
 	// The other fields then describe the smaller run.
 	Shrunk string `json:"shrunk,omitempty"`
+	// Command is the [history.Test.Command] of that run. Earlier releases did not record it.
+	Command string `json:"command,omitempty"`
 	// Minimal means that the failure went away without any one of its faults.
 	Minimal bool `json:"minimal,omitempty"`
 	// Cause says where it begins, if it is Minimal.

@@ -52,7 +52,7 @@ func Record(s Shrinking) error {
 	for i := range f.Violates {
 		f.Violates[i].Minimal = s.Minimal
 	}
-	if f.Minimal, f.Shrunk = s.Minimal, Itself; f.Minimal {
+	if f.Minimal, f.Shrunk, f.Command = s.Minimal, Itself, s.To.Test.Command; f.Minimal {
 		f.Cause, f.Aliases = causeOf(s, f, found[at].anomaly), aliasesOf(s, f, members)
 	}
 	if earlier := recorded(s.From.Dir, f.Symptom); f.Minimal && earlier.Shrunk == Itself && earlier.Cause != nil {

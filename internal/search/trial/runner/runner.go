@@ -20,6 +20,7 @@ import (
 	"rift/harness/custom"
 	"rift/harness/custom/process"
 	"rift/harness/history"
+	"rift/harness/sim"
 	"rift/harness/sim/native"
 	"rift/internal/base/cli/interrupt"
 	"rift/internal/base/cli/plural"
@@ -28,6 +29,7 @@ import (
 	"rift/internal/base/usercache"
 	"rift/internal/history/masked"
 	"rift/internal/search/trial/judge"
+	"rift/internal/search/trial/rerun"
 	"rift/internal/search/trial/runspec"
 	"rift/reports/store"
 )
@@ -64,6 +66,8 @@ type Runner struct {
 	ConfirmsLater bool
 	// KeepLatest leaves the results directory's "latest" link where it is.
 	KeepLatest bool
+	// Expected, unless it is zero, is the build that the command line of an earlier run has named.
+	Expected rerun.Build
 }
 
 // Quiet returns a copy of r that prints only warnings.
@@ -101,9 +105,6 @@ func (r Runner) Make(ctx context.Context, s runspec.Spec) (judge.Outcome, error)
 	p := prepared{Spec: s, options: shown, secrets: secrets.forLogs(s)}
 	failed := secrets.redactor().Error(r.execute(ctx, p, owner.Tag, dir))
 	defer interrupt.Allow(ctx, interrupt.SaveTime)()
-	if err := extendReplay(dir, p); err != nil {
-		r.Log.Warn("could not update the command that replays the run", "error", err)
-	}
 	release()
 	if err := owner.Release(); err != nil {
 		r.Log.Warn("could not release the run's tag", "error", err)
@@ -209,23 +210,18 @@ type prepared struct {
 	runspec.Spec
 	options map[string]string // for printed commands, with placeholders for secrets
 	secrets *secret.Redactor  // masks the files of a run on real nodes
-}
-
-// shown returns the test as commands may show it.
-func (s prepared) shown() history.Test {
-	s.Test.Options = s.options
-	return s.Test
+	world   sim.Spec          // has the Program and the Early of a simulation
 }
 
 // keepInputs saves the system and the program in dir, and notes the command in the test.
-func keepInputs(dir string, s *prepared) error {
+func (r Runner) keepInputs(dir string, s *prepared) error {
 	if err := runspec.KeepSystem(dir, s.System, &s.Test); err != nil {
 		return err
 	}
 	if err := runspec.KeepVersions(dir, s.Test); err != nil {
 		return err
 	}
-	s.Test.Command = runspec.Command(s.shown(), s.Program, filepath.Join(dir, history.PlanTextFile))
+	r.noteCommand(dir, s)
 	return runspec.KeepProgram(dir, s.Program, &s.Test)
 }
 
@@ -269,28 +265,13 @@ func (r Runner) execute(ctx context.Context, s prepared, tag, dir string) error 
 
 // writeDir saves the test and its plan in dir, and points the "latest" link at it.
 func (r Runner) writeDir(dir string, s *prepared, plan history.Plan) error {
-	if err := keepInputs(dir, s); err != nil {
+	if err := r.keepInputs(dir, s); err != nil {
 		return err
-	}
-	if len(plan.Faults) > 0 {
-		s.Test.Replay = runspec.RanCommand(s.shown(), s.Program, filepath.Join(dir, history.RanFile))
 	}
 	if err := runspec.Write(dir, masked.Test(s.Test, s.secrets), plan); err != nil {
 		return err
 	}
 	return r.pointLatest(dir)
-}
-
-// extendReplay gives the command that replays a run enough time for its waits for failovers.
-func extendReplay(dir string, s prepared) error {
-	run := history.LoadRecords(dir)
-	if !runspec.WaitsForFailover(run.Plan.Faults) || run.Test.Replay == "" {
-		return nil
-	}
-	t := s.shown()
-	t.Time = history.Duration(runspec.RanLength(run))
-	run.Test.Replay = runspec.RanCommand(t, s.Program, filepath.Join(dir, history.RanFile))
-	return history.WriteJSON(filepath.Join(dir, history.TestFile), run.Test)
 }
 
 func (r Runner) pointLatest(dir string) error {

@@ -49,6 +49,16 @@ func TestNoSecretStaysInARunsDirectory(t *testing.T) {
 	if want := "--set mode=b --set 'token={secret:SET_TOKEN}'"; !strings.Contains(run.Test.Command, want) {
 		t.Errorf("the command is %s; want %s in it", run.Test.Command, want)
 	}
+	t.Setenv("RIFT_SECRET_SET_TOKEN", "hush-2")
+	t.Setenv("RIFT_SECRET_SET_EXTRA", "hush-4x7Q")
+	_, shrunk, err := runspec.Load(dir, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	later := prepared{Spec: shrunk, options: shrunk.Test.Options}
+	if err := (Runner{}).keepInputs(t.TempDir(), &later); err != nil || later.Test.Command != run.Test.Command {
+		t.Errorf("a run of the saved system has the command %s (%v); want %s", later.Test.Command, err, run.Test.Command)
+	}
 	for _, name := range []string{history.TestFile, history.SystemFile, history.HistoryFile, "nodes/n1.log", "clients/n1.log"} {
 		if b, err := os.ReadFile(filepath.Join(dir, name)); err != nil || len(b) == 0 || strings.Contains(string(b), "hush") {
 			t.Errorf("%s: %v: %s", name, err, b)

@@ -143,8 +143,8 @@ func (r Runner) simulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 	if err != nil {
 		return made, err
 	}
-	p := prepared{Spec: s, options: shown}
-	if err := keepInputs(made.dir, &p); err != nil {
+	p := prepared{Spec: s, options: shown, world: sim.Spec{Program: program, Early: early}}
+	if err := r.keepInputs(made.dir, &p); err != nil {
 		return made, err
 	}
 	made.faults, made.tape = len(s.Plan().Faults), new(tape.Tape)

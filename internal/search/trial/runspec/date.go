@@ -110,11 +110,3 @@ func dateNear(preferred time.Time, t history.Test, f systemfile.File) time.Time 
 	}
 	return certificatesOf(t, f).dateNear(preferred)
 }
-
-// dateArgs returns the flag that gives a test its date again.
-func dateArgs(t history.Test) []string {
-	if t.Date.IsZero() && !needsDate(t) {
-		return nil
-	}
-	return []string{"--date", Date{t.SimulatedStart()}.String()}
-}

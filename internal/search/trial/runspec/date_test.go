@@ -104,15 +104,15 @@ func TestAStoredRunKeepsItsDate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for date, flag := range map[time.Time]string{{}: "--date 2027-01-01 ", time.Unix(2e9, 0).UTC(): "--date 2033-05-18T03:33:20Z"} {
+	for _, date := range []time.Time{{}, time.Unix(2e9, 0).UTC()} {
 		s.Test.Date = date
 		again, err := FromTest(s.Test, "")
-		if command := Command(again.Test, "", ""); err != nil || again.Test.Date != date || !strings.Contains(command, flag) {
-			t.Errorf("a run of %s repeats at %s, with %s (%v)", date, again.Test.Date, command, err)
+		if err != nil || again.Test.Date != date {
+			t.Errorf("a run of %s repeats at %s (%v)", date, again.Test.Date, err)
 		}
 	}
 	o.System = "node"
-	if s, err = New(o); err != nil || !s.Test.Date.IsZero() || strings.Contains(Command(s.Test, "", ""), "--date") {
+	if s, err = New(o); err != nil || !s.Test.Date.IsZero() {
 		t.Errorf("the reference node has the date %s (%v)", s.Test.Date, err)
 	}
 }

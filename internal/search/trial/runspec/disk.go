@@ -3,7 +3,6 @@ package runspec
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -43,16 +42,4 @@ func (o Options) setDisk(t *history.Test, plan []history.PlannedFault) error {
 		t.Disk, t.DurableAfter = disk, history.Duration(o.DurableAfter)
 	}
 	return nil
-}
-
-// diskArgs returns the flags for a test's disk. The host's disk needs none, because AutoDisk
-// selects it again.
-func diskArgs(t history.Test) (args []string) {
-	if t.Disk != "" {
-		args = append(args, "--disk", t.Disk)
-	}
-	if t.DurableAfter > 0 {
-		args = append(args, "--durable-after", time.Duration(t.DurableAfter).String())
-	}
-	return args
 }

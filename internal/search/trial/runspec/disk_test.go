@@ -14,16 +14,16 @@ func TestDiskFlags(t *testing.T) {
 		disk  string
 		after time.Duration
 		plan  []history.PlannedFault
-		args  string // that give the same disk again
+		want  string // the disk, and when it is durable
 		wrong string // what the error says
 	}{
-		{"", 0, kill, "", ""},
-		{"auto", 0, kill, "", ""},
-		{"auto", 0, power, "--disk ext4", ""},
-		{"host", 0, kill, "", ""},
-		{"strict", 0, nil, "--disk strict", ""},
-		{"strict", 5 * time.Second, power, "--disk strict --durable-after 5s", ""},
-		{"auto", time.Second, power, "--disk ext4 --durable-after 1s", ""},
+		{"", 0, kill, " 0s", ""},
+		{"auto", 0, kill, " 0s", ""},
+		{"auto", 0, power, "ext4 0s", ""},
+		{"host", 0, kill, " 0s", ""},
+		{"strict", 0, nil, "strict 0s", ""},
+		{"strict", 5 * time.Second, power, "strict 5s", ""},
+		{"auto", time.Second, power, "ext4 1s", ""},
 		{"auto", time.Second, kill, "", "--durable-after 1s needs a lossy disk"},
 		{"ext4", -time.Second, power, "", "invalid --durable-after -1s: must be positive, or 0 for never"},
 		{"ext5", 0, power, "", `invalid --disk "ext5" (did you mean "ext4"?)`},
@@ -33,8 +33,8 @@ func TestDiskFlags(t *testing.T) {
 		if (err == nil) != (c.wrong == "") || err != nil && !strings.Contains(err.Error(), c.wrong) {
 			t.Errorf("--disk %s --durable-after %s: error %v, want %q", c.disk, c.after, err, c.wrong)
 		}
-		if got := strings.Join(diskArgs(test), " "); err == nil && got != c.args {
-			t.Errorf("--disk %s --durable-after %s: repeated with %q, want %q", c.disk, c.after, got, c.args)
+		if got := test.Disk + " " + test.DurableAfter.String(); err == nil && got != c.want {
+			t.Errorf("--disk %s --durable-after %s: got %q, want %q", c.disk, c.after, got, c.want)
 		}
 	}
 }

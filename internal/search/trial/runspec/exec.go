@@ -2,7 +2,6 @@ package runspec
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -20,16 +19,6 @@ import (
 
 // ExecTime is the simulated time after which a command counts as hung, unless more is known.
 const ExecTime = 30 * time.Minute
-
-// The hidden flags of rift sim for the Delays, the Only and the Surroundings of a [history.Exec].
-const (
-	DelaysFlag       = "delays"
-	OnlyFlag         = "only-test"
-	SurroundingsFlag = "surroundings"
-)
-
-// InCodeSuffix ends the value of [DelaysFlag] for delays with InCode.
-const InCodeSuffix = ",code"
 
 // execWorkload is the workload of a command. It generates nothing, and package judge checks it.
 var execWorkload = workloads.Workload{
@@ -93,30 +82,4 @@ func checkExecFaults(faults []history.PlannedFault, exec history.Exec) error {
 		}
 	}
 	return nil
-}
-
-// execArgs is like [Args] for a command.
-func execArgs(t history.Test, planFile string) []string {
-	e := t.Exec
-	args := slices.Concat([]string{"sim", "--seed", fmt.Sprint(t.Seed)}, dateArgs(t), faultArgs(t, planFile))
-	if d := e.Delays; d != nil {
-		value := fmt.Sprintf("%d,%d,%s", d.Skip, d.Count, d.Last)
-		if d.InCode {
-			value += InCodeSuffix
-		}
-		args = append(args, "--"+DelaysFlag, value)
-	}
-	if around := e.Surroundings.String(); around != "" {
-		args = append(args, "--"+SurroundingsFlag, around)
-	}
-	if e.Only != "" {
-		args = append(args, "--"+OnlyFlag, e.Only)
-	}
-	if time.Duration(t.Time) != ExecTime {
-		args = append(args, "--time", t.Time.String())
-	}
-	if e.Check != "" {
-		args = append(append(args, diskArgs(t)...), "--check", e.Check)
-	}
-	return slices.Concat(args, []string{"--"}, e.Typed)
 }

@@ -106,6 +106,7 @@ func (g Guest) Creation() (c Guest, ok bool) {
 // WithIdentity returns a test with the fields of another that describe one particular run.
 func WithIdentity(t, of history.Test) history.Test {
 	t.Name, t.SystemFile, t.Program, t.Command, t.Replay = of.Name, of.SystemFile, of.Program, of.Command, of.Replay
+	t.CommandIsUnshrunk = of.CommandIsUnshrunk
 	t.Upgrade, t.UpgradeFrom, t.Versions, t.Written = of.Upgrade, of.UpgradeFrom, of.Versions, of.Written
 	if t.Started, t.Version, t.Go = of.Started, of.Version, of.Go; of.Started == (time.Time{}) {
 		t.Subject, t.Launches = nil, nil

@@ -71,8 +71,8 @@ func TestNemesisNone(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if again := Command(s.Test, "", ""); len(s.Faults()) > 0 || !strings.Contains(again, "--nemesis none") {
-			t.Errorf("faults %v, command %s", s.Faults(), again)
+		if again, err := FromTest(s.Test, ""); err != nil || len(s.Faults())+len(again.Faults()) > 0 {
+			t.Errorf("faults %v, and in a replay %v (%v)", s.Faults(), again.Faults(), err)
 		}
 	}
 	o.Nemesis = []string{"kill", "none"}

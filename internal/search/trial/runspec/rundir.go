@@ -16,23 +16,13 @@ import (
 
 // Write saves a test and its plan in a run directory, so that [Load] returns the same Spec.
 func Write(dir string, t history.Test, plan history.Plan) error {
-	inputs := t
-	inputs.Plan = cmp.Or(t.Plan, nemesis.Text(plan.Faults))
-	return errors.Join(
+	err := errors.Join(
 		history.WriteJSON(filepath.Join(dir, history.TestFile), t),
 		history.WriteJSON(filepath.Join(dir, history.PlanFile), plan),
-		WriteInputs(dir, inputs),
+		history.WriteFile(filepath.Join(dir, history.PlanTextFile), []byte(cmp.Or(t.Plan, nemesis.Text(plan.Faults)))),
 	)
-}
-
-// WriteInputs saves the files that the command of a test may name; see [Args].
-func WriteInputs(dir string, t history.Test) error {
-	err := history.WriteFile(filepath.Join(dir, history.PlanTextFile), []byte(t.Plan))
 	if len(t.Ops) > 0 {
 		err = errors.Join(err, history.WriteFile(filepath.Join(dir, history.OpsFile), history.OpsText(t.Ops)))
-	}
-	if len(t.KnownPoints) > 0 {
-		err = errors.Join(err, history.WriteJSON(filepath.Join(dir, history.KnownPointsFile), t.KnownPoints))
 	}
 	return err
 }

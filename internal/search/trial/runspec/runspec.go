@@ -1,6 +1,6 @@
 // Package runspec defines what a run will do. A [Spec] is built from the user's [Options], or
 // loaded from a run directory in order to rerun it. The Spec then determines everything else: the
-// fault plan, the operation streams, and the command line that reproduces it.
+// fault plan and the operation streams.
 package runspec
 
 import (
@@ -38,6 +38,10 @@ type Spec struct {
 	// Recorded, if not nil, holds the faults of an earlier run, which replace the generated ones.
 	Recorded []history.PlannedFault
 	Origin   Origin
+	// PlanFile and OpsFile are the user's files with the test's plan and operations, if any.
+	PlanFile, OpsFile string
+	// Unshrunk is the command line of the run that this one is shrunk from, if any.
+	Unshrunk string
 
 	faults   []nemesis.Choice // candidates for generated faults
 	hostDisk bool             // --disk host

@@ -42,6 +42,8 @@ type kept struct {
 	// Secrets names the secrets for which File has placeholders.
 	Secrets []string `json:"secrets,omitempty"`
 	Inputs  *inputs  `json:"inputs,omitempty"`
+	// Source is the user's system file. Earlier releases did not record it.
+	Source source `json:"source,omitzero"`
 }
 
 // readSystem returns the system defined by a system file, or by the copy in a run directory. If
@@ -100,7 +102,8 @@ func KeepSystem(dir string, s harness.System, t *history.Test) error {
 	if !ok {
 		return nil
 	}
-	if filepath.Base(t.SystemFile) == history.SystemFile { // from another run, which may be deleted
+	given := t.SystemFile
+	if filepath.Base(given) == history.SystemFile { // from another run, which may be deleted
 		t.SystemFile = filepath.Join(dir, history.SystemFile)
 	}
 	if err := os.MkdirAll(filepath.Join(dir, history.ProgramsDir), 0o755); err != nil {
@@ -114,6 +117,7 @@ func KeepSystem(dir string, s harness.System, t *history.Test) error {
 	outside := secretsAround(k.File)
 	k.File = k.File.Knowing(outside)
 	secrets := slices.Concat(k.File.Secrets(), outside)
+	k.Source = sourceOf(given, c.File(), secrets)
 	for _, path := range programsOf(&k.File) {
 		if *path, err = filepath.Abs(*path); err != nil {
 			return err

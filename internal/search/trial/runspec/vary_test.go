@@ -1,6 +1,7 @@
 package runspec
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ func swarmOptions(system string, seed int64) Options {
 	}
 }
 
-// varied returns the flags and values that the commands of many seeds state, such as "--nodes 3".
+// varied returns the settings that many seeds pick, as flags, such as "--nodes 3".
 func varied(t *testing.T, system string, change func(*Options)) (all []string) {
 	t.Helper()
 	for seed := range int64(30) {
@@ -30,8 +31,17 @@ func varied(t *testing.T, system string, change func(*Options)) (all []string) {
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		for _, flag := range strings.Split(Command(s.Test, "", ""), " --") {
-			all = append(all, "--"+flag)
+		test := s.Test
+		for flag, value := range map[string]any{
+			"nodes": test.Nodes, "concurrency": test.Concurrency, "rate": test.Rate, "op-timeout": test.OpTimeout,
+			"disk": test.Disk, "durable-after": test.DurableAfter, "spares": test.Spares, "clump": test.Clump,
+		} {
+			if !reflect.ValueOf(value).IsZero() {
+				all = append(all, fmt.Sprint("--", flag, " ", value))
+			}
+		}
+		for name, value := range test.Options {
+			all = append(all, "--set "+name+"="+value)
 		}
 	}
 	slices.Sort(all)

@@ -36,6 +36,8 @@ type Command struct {
 	Unpromised faultclass.Set
 	// Like, if not nil, is an earlier build, whose settings the compiler gets.
 	Like *history.Exec
+	// Settings has variables that replace those of Rift's environment; see [Relevant].
+	Settings []string
 }
 
 // Build returns the programs of a command, at least one. They have no secrets, so they may be
@@ -92,7 +94,7 @@ func (c Command) exec() (e history.Exec, err error) {
 	if store, err := realPath(c.Store); err == nil && !strings.HasPrefix(e.Dir+"/", strings.TrimSuffix(store, "/")+"/") && resultsdir.Examine(store).Foreign == "" {
 		e.Hidden = store
 	}
-	setEnv(&e, append(os.Environ(), "PWD="+e.Dir))
+	setEnv(&e, slices.Concat(os.Environ(), lists.Filter(c.Settings, isPortable), []string{"PWD=" + e.Dir}))
 	return e, nil
 }
 

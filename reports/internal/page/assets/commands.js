@@ -7,7 +7,7 @@ function nameFolder() {
   const folder = here.replace(/\/latest$/, "/" + run); // store/latest will soon link to another run
   const quoted = /^[\w.:/,=+@%-]+$/.test(folder) ? folder : "'" + folder.replaceAll("'", "'\\''") + "'";
   const moved = home && home !== folder; // the program's path may be that of another machine
-  for (const command of document.querySelectorAll(".commands code")) {
+  for (const command of document.querySelectorAll(".commands:not(.anywhere) code")) {
     const words = [...command.children];
     if (words[0]?.textContent === "rift" && !moved) words[0].textContent = program;
     if (words.at(-1)?.textContent === ".") words.at(-1).textContent = quoted;
