@@ -30,6 +30,9 @@ func (d Design) MayNeedMoreThanMajority() bool {
 	return d.Quorum == OtherQuorum || d.Quorum == "" && (d.FixedPrimary || len(d.Witnesses) > 0)
 }
 
+// HasVitalCopy reports whether the other nodes may be unable to make up for one node's files.
+func (d Design) HasVitalCopy() bool { return d.FixedPrimary || len(d.Witnesses) > 0 }
+
 // OwesFailover reports whether a cluster of this design must be seen to replace a lost leader. If
 // its writes may need every copy, only a view that names the leader can show that.
 func (d Design) OwesFailover(namesLeader bool) bool {

@@ -140,6 +140,15 @@ func TestTheDesignSaysWhetherASoakNeedsAFailover(t *testing.T) {
 	}
 }
 
+func TestASoakDamagesNoCopyThatTheOthersCannotReplace(t *testing.T) {
+	const file = "program: /bin/true\nport: 80\nrecovery: 5s\nhttp: {read: GET /$KEY, write: PUT /$KEY/$VALUE}\n"
+	for lines, want := range map[string]bool{"": true, "failover: false": false, "witnesses: n3": false, "failover: false\nsurvives: [kill, truncate]": true} {
+		if kinds := simulatedFile(t, file+lines+"\n").picker().Kinds(); slices.Contains(kinds, "truncate") != want {
+			t.Errorf("with %q, it has %v", lines, kinds)
+		}
+	}
+}
+
 func TestMixedFaultsGetNoTickUntilEachWorkHasBeenHit(t *testing.T) {
 	s := begun(t, simulatedFile(t, watched), t.TempDir())
 	lacksHits := func() bool {

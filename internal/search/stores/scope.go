@@ -29,6 +29,7 @@ func (s *Subject) scope(kinds []string) *guarantee.Scope {
 	if c, ok := system.(*custom.System); ok {
 		functions = slices.AppendSeq(slices.Clip(functions), maps.Keys(c.File().Client.HTTP)) // with create
 		scope.Survives, scope.KeepsQuorum = c.File().SurvivesEntries(), o.KeepQuorum || c.File().KeepQuorum && !o.Fixed.KeepQuorum
+		scope.HasVitalCopy = c.File().Design.HasVitalCopy()
 		scope.HasObjects, scope.Stateless = c.File().ObjectStore() != "", s.series.Stateless
 		scope.Stated = classesOf(lists.Filter(scope.Survives, func(kind string) bool { return slices.Contains(kinds, kind) }))
 		if scope.StatesModel = c.File().Promises != ""; c.File().IsDurable(o.Set) {

@@ -31,6 +31,8 @@ type Scope struct {
 	// fault may hit all nodes.
 	FailsOver   bool `json:"fails_over,omitempty"`
 	KeepsQuorum bool `json:"keeps_quorum,omitempty"`
+	// HasVitalCopy is that of the store's [history.Design].
+	HasVitalCopy bool `json:"has_vital_copy,omitempty"`
 	// HasObjects means that the store uses the S3 service, and Stateless that it writes no files.
 	HasObjects bool `json:"has_objects,omitempty"`
 	Stateless  bool `json:"stateless,omitempty"`
@@ -147,6 +149,8 @@ func (s Scope) rulesOutClass(c faultclass.Class) obstacle {
 		return obstacle{"The system file has no admin operations.", "Add `admin` or `members` to it."}
 	case c == faultclass.Network && s.Nodes == 1, c == faultclass.Damage && s.Nodes < 3:
 		return obstacle{"These faults need more nodes.", "Test a cluster of three or more."}
+	case c == faultclass.Damage && s.HasVitalCopy:
+		return obstacle{"With a fixed primary or a witness, the other nodes may be unable to make up for damaged files.", "If they can, list these faults under `survives`."}
 	case s.OnlyStates && !faultclass.OfFiles.Has(c):
 		return obstacle{"--crash-states leaves these faults out.", "Run the soak without that flag."}
 	case s.hasOnlyTemplates():

@@ -266,10 +266,13 @@ func (s *Spec) leavesOut(kind string) bool {
 	})
 }
 
-// isTooHarsh reports whether a swarm leaves out a kind of fault because the test's workload is a
-// test template. Those are written for network faults and pauses, so others count only if the
-// system file guarantees that the system survives them.
+// isTooHarsh reports whether a swarm leaves out a kind of fault unless the system file guarantees
+// that the system survives it. Test templates are written for network faults and pauses, and damage
+// needs replicas that can make up for any node.
 func (s *Spec) isTooHarsh(k nemesis.Kind) bool {
+	if k.Class == faultclass.Damage && s.Test.Design.HasVitalCopy() {
+		return !slices.Contains(fileOf(s.System).Survives, k.Name)
+	}
 	if s.Workload.Name != history.TemplatesWorkload || nemesis.Learned(k.Name) {
 		return false
 	}
