@@ -270,8 +270,8 @@ func (s *System) canRead() bool {
 	return slices.Contains(s.driver.Functions(), "read") && (!needsSetup || s.state().prepared)
 }
 
-// View returns a node's view of the cluster. A witness counts as up when it accepts connections, and
-// so does any node if the clients have no view function.
+// View returns a node's view of the cluster. A witness counts as up when it accepts connections,
+// and so does any node if the clients have no view function.
 func (s *System) View(ctx context.Context, n harness.Node) (history.View, error) {
 	role := s.role(n, s.now().test)
 	d := s.viewerOf(role)

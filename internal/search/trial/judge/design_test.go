@@ -86,6 +86,21 @@ func TestARunCountsItsFailovers(t *testing.T) {
 	}
 }
 
+func TestAFixedPrimaryNeedNotServeDuringAFault(t *testing.T) {
+	for fixed, want := range map[bool]checker.Verdict{false: checker.Unknown, true: checker.Valid} {
+		r := withoutN2(history.Design{FixedPrimary: fixed}, false)
+		r.Plan.Faults[0].Kind, r.Plan.Faults[0].Lane, r.Evidence[0].Kind, r.Evidence[1].Kind = "pause", "", "pause", "pause"
+		for i := range 400 {
+			op := history.Op{Index: len(r.History), Time: 71*time.Second + time.Duration(i)*time.Millisecond, F: "read", Node: "n1"}
+			op.Type = []history.Type{history.Invoke, history.OK}[i%2]
+			r.History = append(r.History, op)
+		}
+		if got := lists.First(check(t, r).Results, func(r checker.Result) bool { return r.Checker == "evidence" }); got.Verdict != want {
+			t.Errorf("with a fixed primary (%t): %s: %s", fixed, got.Verdict, got.Summary)
+		}
+	}
+}
+
 func TestANodeWithoutARevisionMayBeAWitness(t *testing.T) {
 	r := &history.Run{Phases: []history.Phase{{Name: history.FinalPhase}}}
 	for node, revision := range map[string]uint64{"n1": 7, "n2": 7, "n3": 0} {

@@ -158,6 +158,9 @@ func checkersOf(r *history.Run, invariants checker.Checker) []checker.Named {
 	if runspec.IsOwn(r.Test.Workload) && len(r.Test.Roles) > 0 {
 		evidence.Nodes = 1 // an application may need every one
 	}
+	if r.Test.Design.MayNeedMoreThanMajority() {
+		evidence.Nodes = 1 // it need not serve during a fault
+	}
 	if r.Test.Brief.Sampled {
 		evidence.LeastUnderFault = history.BriefOperations
 	}
