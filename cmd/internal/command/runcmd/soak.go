@@ -137,7 +137,7 @@ func (o *soakFlags) add(c *cobra.Command) {
 	f.Lookup("nodes").Usage = "number of nodes, 1 to 9 (default: picked for each run, from the sizes that the system allows)"
 	command.HideDefault(c, "concurrency")
 	f.Lookup("nemesis").Usage = "faults to choose from (default: all that apply)"
-	f.Lookup("seed").Usage = "seed for the whole soak, which then does not continue the search of earlier soaks (default: random, printed at the start)"
+	f.Lookup("seed").Usage = "seed for the whole soak, which then ignores earlier soaks (default: random, printed at the start)"
 	f.StringSliceVarP(&o.workloads, "workloads", "w", nil, "workloads to run in rotation (default: all that the system supports)")
 	f.DurationVarP(&o.time, "time", "t", 0, "time limit; shrinking may exceed it (default: "+defaultSoakTime+", or "+defaultTestTime+" for tests; none with --runs or --crash-states)")
 	f.IntVar(&o.runs, "runs", 0, "total number of runs, across all parts")
