@@ -2,21 +2,29 @@ package rerun
 
 import (
 	"bytes"
+	"compress/flate"
+	_ "embed" // for dictionary
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"strconv"
 	"strings"
 
 	"rift/harness/history"
 )
 
-// version begins the value of --rest. Another primer or coder needs another version, and lines of
-// this one must stay readable.
+// version begins the value of --rest. Another dictionary needs another version, and lines of this
+// one must stay readable.
 const version = 1
+
+// dictionary has typical tests. A test by itself is too short for deflate to find repetitions in.
+//
+//go:embed dictionary.txt
+var dictionary []byte
 
 // maxText limits the bytes of JSON that are read from --rest, far beyond what a line has room for.
 const maxText = 1 << 20
@@ -56,7 +64,11 @@ func (r rest) text() []byte {
 
 // encode returns the version, and then a checksum and the compressed text in base64.
 func (r rest) encode() string {
-	packed := compress(r.text())
+	var b bytes.Buffer
+	w, _ := flate.NewWriterDict(&b, flate.BestCompression, dictionary) // the level is valid
+	_, _ = w.Write(r.text())                                           // a buffer accepts everything
+	_ = w.Close()
+	packed := b.Bytes()
 	return fmt.Sprint(version, ".", base64.RawURLEncoding.EncodeToString(append(checksum(packed), packed...)))
 }
 
@@ -78,7 +90,11 @@ func decode(value string) (r rest, err error) {
 	if err != nil || len(b) <= sumSize || !bytes.Equal(b[:sumSize], checksum(b[sumSize:])) {
 		return r, damaged
 	}
-	if err := json.Unmarshal(restoreCheckout(expand(b[sumSize:], maxText)), &r); err != nil {
+	plain, err := io.ReadAll(io.LimitReader(flate.NewReaderDict(bytes.NewReader(b[sumSize:]), dictionary), maxText))
+	if err == nil {
+		err = json.Unmarshal(restoreCheckout(plain), &r)
+	}
+	if err != nil {
 		return r, fmt.Errorf("it does not describe a test: %w", err)
 	}
 	r.Test = portable(r.Test) // only plain flags may name a system, a program or a machine
