@@ -189,8 +189,8 @@ type cell struct {
 	lastWrites leaders                  // by completion
 	pending    map[string]int           // by value: the number of indeterminate writes
 	allPending int
-	shown      []leadersAt              // the operations that wrote or saw a value, by invocation
-	showings   map[string][]leadersAt   // the same for each value
+	shown      []leadersAt                // the operations that wrote or saw a value, by invocation
+	showings   map[string][]leadersAt     // the same for each value
 	borrowed   map[demand]*borrowedWrites // the indeterminate writes that must have taken effect
 }
 

@@ -16,7 +16,7 @@ const (
 	Function FeatureKind = "function" // a request; it succeeded
 	Rule     FeatureKind = "rule"     // a check of an invariant; every check counts as working
 	Pattern  FeatureKind = "pattern"  // a search of a run's logs; it found a line
-	Field    FeatureKind = "field"    // a node's response to a view; it had the field
+	Field    FeatureKind = "field"    // a node's response to a view; it had a usable value
 	Log      FeatureKind = "log"      // a reading of a node's log; it reached the end
 	Client   FeatureKind = "client"   // a run with a client program; it responded to every request
 	Failover FeatureKind = "failover" // a long absence of the leader; the other nodes took over
@@ -51,7 +51,7 @@ func (f Feature) Missing() string {
 	case Pattern:
 		return fmt.Sprintf("No line in the nodes' logs matches %s.", f.Name)
 	case Field:
-		return fmt.Sprintf("No node's view had the field %s.", f.Name)
+		return fmt.Sprintf("The nodes' views had no usable %s.", f.Name)
 	case Log:
 		return fmt.Sprintf("The log of %s could not be read to its end.", f.Name)
 	case Client:

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"rift/harness"
+	"rift/harness/custom/web"
 	"rift/harness/history"
 	"rift/harness/internal/host"
 	"rift/internal/base/sched"
@@ -156,7 +157,8 @@ func (s *System) knowsLeader(ctx context.Context, n harness.Node) bool {
 // the mark. If its client need not name the leader, a node that refuses reads counts too.
 func (s *System) follows(ctx context.Context, n harness.Node, mark json.RawMessage) bool {
 	_, declared := s.file.Client.HTTP[view]
-	mustName := declared && s.TellsLeader()
+	d, isWeb := s.driver.(*web.Driver)
+	mustName := declared && s.TellsLeader() && isWeb && d.NamesLeader()
 	if !s.hasRegisters() {
 		return !mustName
 	}

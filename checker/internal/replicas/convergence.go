@@ -65,7 +65,7 @@ func (c Convergence) Check(_ context.Context, h history.History) verdict.Result 
 		r.Verdict = verdict.Valid
 		switch r.Summary = fmt.Sprintf("The replicas converged: their state hashes matched at %s, and none lagged at the end.", words.Count(compared, "revision")); {
 		case compared == 0 && members > 0:
-			r.Summary = fmt.Sprintf("All %d nodes ended at the same revision; none reported a state hash.", members)
+			r.Summary = fmt.Sprintf("All %d nodes ended at the same revision; no two reported a state hash for one revision.", members)
 		case compared == 0:
 			r.Summary = fmt.Sprintf("All nodes returned the same elements at the end (%s compared).", words.Count(lists, "read"))
 		}

@@ -54,7 +54,7 @@ func TestConvergence(t *testing.T) {
 		{"silent", append([]history.View{viewAt(5, "n4", 8, "b")}, end...), "", verdict.Unknown, "n4 did not report its state"},
 		{"unreachable", append([]history.View{{Time: 21 * time.Second, Node: "n4", State: history.Unreachable}}, end...), "", verdict.Unknown, "n4 did not report its state"},
 		{"retired", append([]history.View{viewAt(5, "n4", 8, "b")}, append(slices.Clone(end), history.View{Time: 22 * time.Second, Node: "n4", State: history.Retired})...), "", verdict.Valid, "at the end"},
-		{"same revisions", allApplied(viewAt(31, "n1", 9, ""), viewAt(31, "n2", 9, "")), "", verdict.Valid, "All 2 nodes ended at the same revision; none reported a state hash"},
+		{"same revisions", allApplied(viewAt(31, "n1", 9, ""), viewAt(31, "n2", 9, "")), "", verdict.Valid, "All 2 nodes ended at the same revision; no two reported a state hash for one revision"},
 		{
 			"a change that one node has not made", allApplied(viewAt(31, "n1", 9, ""), viewAt(31, "n2", 8, ""), viewAt(31, "n3", 9, "")), "", verdict.Invalid,
 			"The replicas diverged: n1 and n2 have both applied the log up to index 12, but n1 is at revision 9 and n2 at 8.",

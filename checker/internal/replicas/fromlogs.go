@@ -36,7 +36,7 @@ func (o *Observation) fromLogs(r *history.Run, until time.Duration) (sources []s
 		if feature := (verdict.Feature{Kind: verdict.Pattern, Name: p.field}); matched[p.field] {
 			o.Exercised.Try(feature, true)
 		} else {
-			o.miss(feature, 1, "Compare the pattern in the system file with the logs in the run's directory. Its term or revision must be a number.")
+			o.miss(feature, 1, "Compare the pattern in the system file with the logs in the run's directory. Its term or revision must be a number, and the store must flush its log.")
 		}
 	}
 	if grouped && severalGroups(sources) { // a library's lines do not say which group they are about

@@ -127,9 +127,12 @@ func declaration(i history.Invariants) string {
 }
 
 // requireLeader records a miss if the system has declared that its terms are those of elections,
-// but no node has ever claimed to lead a term.
+// but no node has ever claimed to lead a term. A protocol may begin with term 0, but a second
+// leader must have another.
 func (o *Observation) requireLeader(r *history.Run, traces map[string][]Transition) {
-	claims := func(v history.View) bool { return leads(v) && has(v, history.TermField) }
+	first := lists.First(r.Views, leads).Node
+	changed := slices.ContainsFunc(r.Views, func(v history.View) bool { return leads(v) && v.Node != first })
+	claims := func(v history.View) bool { return leads(v) && (v.Term > 0 || has(v, history.TermField) && !changed) }
 	if r.Test.Invariants.Terms != history.ElectionTerms || r.Test.SystemFile == "" || slices.ContainsFunc(r.Views, claims) {
 		return
 	}

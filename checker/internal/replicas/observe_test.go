@@ -276,6 +276,38 @@ func TestFieldsOfViewsAreCounted(t *testing.T) {
 	}
 }
 
+func TestAFieldThatSaysNothingHasNotWorked(t *testing.T) {
+	revision := func(i int, _ string) uint64 { return uint64(1 + i) }
+	hash := func(i int, _ string) string { return fmt.Sprint("h", i) }
+	constant := func(int, string) string { return "0" }
+	for name, c := range map[string]struct {
+		writes       int // between two polls
+		revision     func(poll int, node string) uint64
+		hash         func(poll int, node string) string
+		never, works string
+	}{
+		"both change":         {5, revision, hash, "[]", "[field hash field revision]"},
+		"a constant hash":     {5, revision, constant, "[field hash]", "[field revision]"},
+		"no data changes":     {0, revision, constant, "[]", "[field revision]"},
+		"a constant revision": {5, func(int, string) uint64 { return 7 }, hash, "[field revision]", "[field hash]"},
+		"only n1 has a hash": {5, revision, func(i int, node string) string {
+			return map[string]string{"n1": hash(i, node)}[node]
+		}, "[field hash]", "[field revision]"},
+	} {
+		run := &history.Run{Test: history.Test{Nodes: 2, ViewFields: viewFields[2:]}, Phases: []history.Phase{{Name: history.FinalPhase, Start: 4 * time.Second}}}
+		for i := range 6 {
+			at := time.Duration(i) * time.Second
+			run.History = append(run.History, slices.Repeat(history.History{{Type: history.OK, F: "write", Time: at}}, c.writes)...)
+			for _, node := range []string{"n1", "n2"} {
+				run.Views = append(run.Views, history.View{Time: at, Node: node, State: history.Up, Revision: c.revision(i, node), StateHash: c.hash(i, node)})
+			}
+		}
+		if got := Observe(run).Exercised; fmt.Sprint(got.NeverWorked()) != c.never || fmt.Sprint(got.Working()) != c.works {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
 // etcdOpens logs the start of a node of etcd-io/raft. Its ID is the node's number.
 func (s *script) etcdOpens(id, term int) {
 	node := fmt.Sprint("n", id)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"rift/checker/verdict"
 	"rift/harness/history"
 )
 
@@ -29,6 +30,31 @@ func TestACreateThatFailsInAnOutageIsNoTry(t *testing.T) {
 	} {
 		if got := fmt.Sprint(functionsOf(len(c.ops), func(i int) history.Operation { return c.ops[i] }).NeverWorked()); got != c.want {
 			t.Errorf("case %d: got %s, want %s", i, got, c.want)
+		}
+	}
+}
+
+func TestDeletingAMissingKeyIsNoEvidence(t *testing.T) {
+	write, read := history.Operation{F: "write", Key: "a", Type: history.OK}, history.Operation{F: "read", Key: "a", Type: history.OK}
+	remove := func(key string, outcome history.Type) history.Operation {
+		return history.Operation{F: "delete", Key: key, Type: outcome}
+	}
+	for i, c := range []struct {
+		ops  []history.Operation
+		want verdict.Tries
+	}{
+		{[]history.Operation{write, remove("b", history.OK), remove("a", history.Info), read}, verdict.Tries{Tried: 1}},
+		{[]history.Operation{write, remove("b", history.OK), remove("a", history.OK), remove("a", history.OK)}, verdict.Tries{Tried: 1, Worked: 1}},
+		{[]history.Operation{write, remove("b", history.OK), remove("a", history.Info), remove("b", history.Info)}, verdict.Tries{}},
+		{[]history.Operation{remove("b", history.OK)}, verdict.Tries{Tried: 1, Worked: 1}},
+	} {
+		all := functionsOf(len(c.ops), func(i int) history.Operation {
+			o := c.ops[i]
+			o.Index, o.End = 2*i, 2*i+1
+			return o
+		})
+		if got := all[verdict.Feature{Kind: verdict.Function, Name: "delete"}]; got != c.want {
+			t.Errorf("case %d: got %+v, want %+v", i, got, c.want)
 		}
 	}
 }

@@ -89,6 +89,9 @@ func (Stats) Check(_ context.Context, h history.History) verdict.Result {
 		r.Summary = "There were no operations, so nothing was tested."
 	case len(never) > 0:
 		r.Summary = fmt.Sprintf("No %s ever succeeded, so that part of the workload was not tested.", strings.Join(never, " and no "))
+		if row := rows[[2]string{never[0], "all"}]; row != nil && row.ok > 0 && len(never) == 1 {
+			r.Summary = fmt.Sprintf("No %s of an existing key ever succeeded, so that part of the workload was not tested.", never[0])
+		}
 		r.Advice = "Check the client, as `rift help client` describes."
 		var failed outcomes
 		for _, s := range all {

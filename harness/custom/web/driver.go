@@ -11,6 +11,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"rift/harness"
 	"rift/harness/history"
@@ -39,7 +40,8 @@ type Driver struct {
 	parsed sync.Map // the results of requests, by their options
 	ids    sync.Map // the names of nodes, by the IDs in their views
 
-	responses sync.Map // a *knownResponses for each function
+	responses   sync.Map    // a *knownResponses for each function
+	flagsLeader atomic.Bool // the value of a view has been true or false
 }
 
 // New returns the driver for a system file with an http or grpc field.

@@ -72,8 +72,10 @@ func (d *Driver) leadership(n harness.Node, r *request, a response) (v history.V
 		err = ops.Misconfigured{
 			Err: fmt.Errorf("the leader %.80s is no node's name or address", value), Fix: "if it is an ID, set `id:` in " + r.field() + " to the path of the node's own",
 		}
-	case leads:
-		v.Leader = n.Name
+	default:
+		if d.flagsLeader.Store(true); leads {
+			v.Leader = n.Name
+		}
 	}
 	if err != nil {
 		return v, err
@@ -90,6 +92,10 @@ func (d *Driver) leadership(n harness.Node, r *request, a response) (v history.V
 	}
 	return v, nil
 }
+
+// NamesLeader reports whether the followers' views can name their leader. That is false once a view
+// has only said whether its own node leads.
+func (d *Driver) NamesLeader() bool { return !d.flagsLeader.Load() }
 
 // leaderByID returns the node that has reported the leader's ID as its own, or "".
 func (d *Driver) leaderByID(n harness.Node, r *request, a response) (string, error) {

@@ -22,7 +22,7 @@ func TestARunIsValidOnlyIfItsViewsAndLogsHaveWhatTheFileDeclares(t *testing.T) {
 		exit       int
 	}{
 		{string(original) + "invariants: true\n", "The invariants of the nodes' protocol held", e2e.ExitValid},
-		{strings.Replace(string(original), ".term", ".epoch", 1), "No node's view had the field term. Compare the paths", e2e.ExitUnknown},
+		{strings.Replace(string(original), ".term", ".epoch", 1), "The nodes' views had no usable term. Compare the paths", e2e.ExitUnknown},
 		{string(original) + `invariants: {leader: 'won (?P<term>\d+)'}`, "matches invariants.leader. Compare the pattern", e2e.ExitUnknown},
 	} {
 		if err := os.WriteFile(file, []byte(c.text), 0o644); err != nil {
