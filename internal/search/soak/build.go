@@ -21,17 +21,14 @@ import (
 
 // Evidence counts only for the build that has given it. A build is the subject's own files, and all
 // others that its simulated runs read, except for the state of the machine and of other tools.
-var (
-	ofMachine = regexp.MustCompile(`^/(etc|proc|sys|dev|run|rift|var/(lib|cache|log))/`)
-	ofTools   = regexp.MustCompile(`/(\.git|\.config|\.local/(share|state)|\.\w*cache|go-build|__pycache__)/`)
-)
+var ofMachine = regexp.MustCompile(`^/(etc|proc|sys|dev|run|rift|var/(lib|cache|log))/`)
 
 // Reads returns the files of its build that a run has read. The project counts wherever it lies.
 func Reads(run *history.Run) (files []string) {
 	project, _ := os.Getwd() // or no file is known to belong to it
 	for path := range run.Simulation.Depends {
 		below, inProject := strings.CutPrefix(path, project+"/")
-		if filepath.IsAbs(path) && !ofTools.MatchString("/"+below) && (inProject && project != "" || !ofMachine.MatchString(path)) {
+		if filepath.IsAbs(path) && !runspec.IsOfTools("/"+below) && (inProject && project != "" || !ofMachine.MatchString(path)) {
 			files = append(files, path)
 		}
 	}

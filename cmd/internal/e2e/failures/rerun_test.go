@@ -114,3 +114,22 @@ func TestTheLineOfACommandHasItsCrashStateAndItsSettings(t *testing.T) {
 		t.Errorf("%s has other faults:\n%s", line, out)
 	}
 }
+
+func TestTheLineOfACommandKnowsWhatOnlyItsRunReveals(t *testing.T) {
+	t.Parallel()
+	need.Machine(t, native.Able(t.Context()))
+	need.Program(t, "git")
+	dir := t.TempDir()
+	line := lineIn(t, "the output", pasteIn(t, dir, `echo '. ./inner.sh' >outer.sh; echo '! test -f "$FIXTURE" -a "$SUITE" = full' >inner.sh; : >data
+		git init -q && git add . && FIXTURE=$PWD/data SUITE=full rift sim --seed 1 -- sh outer.sh`))
+	clone := cloneWithout(t, dir, "store")
+	if err := os.Remove(filepath.Join(dir, "data")); err != nil {
+		t.Fatal(err)
+	}
+	if out := pasteIn(t, clone, line); strings.Contains(out, "differ") {
+		t.Errorf("the same files get a note:\n%s", out)
+	}
+	if out := pasteIn(t, clone, "echo >>inner.sh; "+line); !strings.Contains(out, "differs from what it read") {
+		t.Errorf("another script gets no note:\n%s", out)
+	}
+}

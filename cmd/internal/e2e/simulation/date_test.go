@@ -77,7 +77,7 @@ func TestAStoreThatNeedsAnotherDateIsToldHow(t *testing.T) {
 	need.Full(t)
 	file := e2e.TutorialStore(t, "import sys\n", "import sys, time\nif time.gmtime().tm_year != 2031: sys.exit('the license has expired')\n")
 	args := []string{"sim", file, "--store", t.TempDir(), "--seed", "2", "--time", "1s", "--rate", "300", "-c", "2"}
-	if _, _, message := e2e.Rift(t, args...); !strings.Contains(message, "such as `date: ") {
+	if _, _, message := e2e.Rift(t, args...); !strings.Contains(message, "add `date: ") {
 		t.Errorf("no advice in\n%s", message)
 	}
 	if err := os.WriteFile(file, []byte(e2e.Read(t, file)+"date: 2031-02-03\n"), 0o644); err != nil {

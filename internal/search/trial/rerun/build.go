@@ -13,7 +13,10 @@ import (
 
 // A Build names what a run has tested, and with which Rift.
 type Build struct {
-	Files   string // a short hash of the subject's files; empty if they are not known
+	Files string // a short hash of the subject's files; empty if they are not known
+	// Reads is a short hash of the project's other files that a simulated run has read, such as a
+	// library or a Makefile. It is empty if there are none, or if the run has not ended.
+	Reads   string
 	Release string // of Rift
 	Commit  string // of Rift, abbreviated; may be empty
 }
@@ -22,15 +25,19 @@ type Build struct {
 func BuildOf(sums ...string) Build {
 	const digits = 7
 	info := build.Read()
-	b := Build{Release: info.Release, Commit: info.Commit[:min(digits, len(info.Commit))]}
-	if sums = slices.DeleteFunc(slices.Clone(sums), func(sum string) bool { return sum == "" }); len(sums) > 0 {
-		slices.Sort(sums)
-		b.Files = fmt.Sprintf("%.3x", sha256.Sum256([]byte(strings.Join(slices.Compact(sums), " "))))
-	}
-	return b
+	return Build{Files: Hash(sums), Release: info.Release, Commit: info.Commit[:min(digits, len(info.Commit))]}
 }
 
-// String returns the value of --build, such as 5be1c0@0.8.0+1f0c5b6.
+// Hash returns a short hash of a set of checksums, or "" if it has none.
+func Hash(sums []string) string {
+	if sums = slices.DeleteFunc(slices.Clone(sums), func(sum string) bool { return sum == "" }); len(sums) == 0 {
+		return ""
+	}
+	slices.Sort(sums)
+	return fmt.Sprintf("%.3x", sha256.Sum256([]byte(strings.Join(slices.Compact(sums), " "))))
+}
+
+// String returns the value of --build, such as 5be1c0@0.8.0+1f0c5b6. Reads is part of --rest.
 func (b Build) String() string { return b.Files + "@" + b.rift() }
 
 func (b Build) rift() string { return strings.TrimSuffix(b.Release+"+"+b.Commit, "+") }

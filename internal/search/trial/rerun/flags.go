@@ -162,7 +162,7 @@ func Parse(flags *pflag.FlagSet, command []string) (l Line, err error) {
 	if l.Build, err = parseBuild(flags.Lookup(BuildFlag).Value.String()); err != nil {
 		return l, err
 	}
-	l.Test, l.EndsEarly = r.test(), r.EndsEarly
+	l.Test, l.EndsEarly, l.Build.Reads = r.test(), r.EndsEarly, r.Reads
 	flags.Visit(func(given *pflag.Flag) {
 		if at := slices.IndexFunc(fields, func(f field) bool { return f.flag == given.Name }); at >= 0 {
 			err = errors.Join(err, fields[at].set(&l.Test, flags))

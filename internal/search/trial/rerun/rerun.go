@@ -104,7 +104,7 @@ func format(args []string) string { return "rift " + shell.Line(args) }
 func (l Line) draft() (d draft) {
 	t := l.Test
 	d.head = []string{"sim"}
-	d.rest = rest{Test: portable(t), Listed: t.Ops != nil, IsWritten: t.HasWrittenPlan(), EndsEarly: l.EndsEarly}
+	d.rest = rest{Test: portable(t), Listed: t.Ops != nil, IsWritten: t.HasWrittenPlan(), EndsEarly: l.EndsEarly, Reads: l.Build.Reads}
 	if t.Exec != nil {
 		d.addCommand(*t.Exec)
 	} else {

@@ -35,9 +35,10 @@ const sumSize = 3
 // rest is the content of --rest.
 type rest struct {
 	history.Test
-	Listed    bool `json:"listed,omitempty"`     // it has a list of operations, even an empty one
-	IsWritten bool `json:"is_written,omitempty"` // see [history.Test.HasWrittenPlan]
-	EndsEarly bool `json:"ends_early,omitempty"`
+	Listed    bool   `json:"listed,omitempty"`     // it has a list of operations, even an empty one
+	IsWritten bool   `json:"is_written,omitempty"` // see [history.Test.HasWrittenPlan]
+	EndsEarly bool   `json:"ends_early,omitempty"`
+	Reads     string `json:"files_read,omitempty"` // see [Build]
 	// CommandSum shows whether the command after --rest has been cut off.
 	CommandSum string `json:"command_sum,omitempty"`
 }

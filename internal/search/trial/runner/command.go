@@ -3,9 +3,13 @@ package runner
 import (
 	"fmt"
 	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
 
 	"rift/harness/history"
 	"rift/internal/base/cli/terminal"
+	"rift/internal/base/lists"
 	"rift/internal/search/trial/rerun"
 	"rift/internal/search/trial/runspec"
 	"rift/internal/search/trial/suite"
@@ -20,6 +24,36 @@ func (r Runner) noteCommand(dir string, s *prepared) {
 			fmt.Fprintln(r.Err, "rift: note:", terminal.Escape(note))
 		}
 	}
+	s.setCommand(line)
+}
+
+// noteReads completes the command line of a simulated run that has ended, with the files of the
+// project that only the run has revealed. It prints a note if the runner expects other files.
+func (r Runner) noteReads(dir string, s *prepared, depends map[string]string) error {
+	line, known := s.line(dir), s.sources(dir).Sums
+	sums := lists.Map(runspec.ProjectFiles(s.Test, depends), func(path string) string { return depends[path] })
+	line.Build.Reads = rerun.Hash(slices.DeleteFunc(sums, func(sum string) bool {
+		return slices.ContainsFunc(known, func(whole string) bool { return strings.HasPrefix(whole, sum) })
+	}))
+	if r.Expected != (rerun.Build{}) && r.Expected.Files == line.Build.Files && r.Expected.Reads != line.Build.Reads {
+		fmt.Fprintf(r.Err, "rift: note: what %s has read of this checkout differs from what it read in the original run, so the run may differ too\n", terminal.Escape(s.Test.System))
+	}
+	if line.Build.Reads == "" {
+		return nil
+	}
+	s.setCommand(line)
+	var recorded history.Test
+	path := filepath.Join(dir, history.TestFile)
+	if err := readJSON(path, &recorded); err != nil {
+		return err
+	}
+	recorded.Command, recorded.CommandIsUnshrunk = s.Test.Command, s.Test.CommandIsUnshrunk
+	return history.WriteJSON(path, recorded)
+}
+
+// setCommand records a line in the test. A shrunk run gets its original's instead, if its own is
+// too long.
+func (s *prepared) setCommand(line rerun.Line) {
 	t := &s.Test
 	t.Command = line.String()
 	isLong := len(t.Command) > rerun.Short && len(s.Unshrunk) <= rerun.Short
@@ -28,9 +62,8 @@ func (r Runner) noteCommand(dir string, s *prepared) {
 	}
 }
 
-// line returns the command line of a run that has saved its system in dir.
-func (s prepared) line(dir string) rerun.Line {
-	var sources runspec.Sources
+// sources returns those of a run that has saved its system in dir.
+func (s prepared) sources(dir string) (sources runspec.Sources) {
 	if e := s.Test.Exec; e == nil {
 		sources = s.Sources(dir)
 	} else {
@@ -42,7 +75,12 @@ func (s prepared) line(dir string) rerun.Line {
 	if s.Test.OnWasm() && s.world.Program != nil {
 		sources.Sums = append(sources.Sums, s.world.Program.Checksum())
 	}
-	t := s.Test
+	return sources
+}
+
+// line returns the command line of such a run.
+func (s prepared) line(dir string) rerun.Line {
+	t, sources := s.Test, s.sources(dir)
 	t.SystemFile, t.Options = sources.SystemFile, make(map[string]string)
 	maps.Copy(t.Options, sources.Secrets)
 	maps.Copy(t.Options, s.options)

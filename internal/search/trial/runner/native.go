@@ -86,7 +86,7 @@ func withDateAdvice(failed error, t history.Test) error {
 	if t.Exec != nil || !outOfDate.MatchString(failed.Error()) {
 		return failed
 	}
-	return fmt.Errorf("%w\nThe simulation begins on %s. If a certificate or a license is not valid then, add a date at which it is to the system file, such as `date: %s`",
+	return fmt.Errorf("%w\nThe simulation begins on %s. If a certificate or a license is not valid then, pass a date at which it is, such as `--date %s`. To keep that date, add `date: %[3]s` to the system file",
 		failed, t.SimulatedStart().Format(time.DateOnly), time.Now().UTC().AddDate(0, 0, 1).Format(time.DateOnly))
 }
 

@@ -153,6 +153,9 @@ func (r Runner) simulateOnly(ctx context.Context, s runspec.Spec, program *sim.P
 	if _, missing := os.Stat(filepath.Join(made.dir, history.HistoryFile)); missing != nil && errors.Is(err, harness.ErrInterrupted) {
 		err = errors.New("interrupted before the simulation could save its history")
 	}
+	if err == nil && s.Test.Engine == history.Native {
+		err = r.noteReads(made.dir, &p, out.Depends)
+	}
 	return made, err
 }
 

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 
 	"rift/harness/history"
 	"rift/internal/base/secret"
@@ -66,6 +68,26 @@ func (s Spec) Sources(dir string) Sources {
 		}
 	}
 	return all
+}
+
+// ofTools matches the paths in which other tools keep their state.
+var ofTools = regexp.MustCompile(`/(\.git|\.config|\.local/(share|state)|\.\w*cache|go-build|__pycache__)/`)
+
+// IsOfTools reports whether a path has the state of another tool, and so is no part of a build.
+func IsOfTools(path string) bool { return ofTools.MatchString(path) }
+
+// ProjectFiles returns the paths of the user's project among those that a simulated test has read.
+func ProjectFiles(t history.Test, depends map[string]string) (paths []string) {
+	project := guestHome
+	if e := t.Exec; e != nil {
+		project = cmp.Or(e.TypedIn, e.Dir)
+	}
+	for path := range depends {
+		if below, ok := strings.CutPrefix(path, project+"/"); ok && !IsOfTools("/"+below) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }
 
 // originalProgram returns the path that a program had when a run saved it, if path is that copy.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -34,7 +35,8 @@ var readByLibraries = regexp.MustCompile(`^(CI|TZ|LANG|LC_\w+|PYTHONHASHSEED|PYT
 var relevant sync.Map
 
 // Relevant returns those of a program's [Settings] that are likely to affect it: the settings of
-// compilers and libraries, and the variables that its command, its check or its [Files] mention.
+// compilers and libraries, and the variables that its command, its check, its [Files] or any file
+// in its Git checkout mention. A path in the command's directory counts as a setting too.
 func Relevant(e history.Exec) []string {
 	key := fmt.Sprintf("%q", [][]string{e.Typed, e.Env, {e.Check, e.Dir, e.Path, e.Program}})
 	if known, ok := relevant.Load(key); ok {
@@ -45,11 +47,36 @@ func Relevant(e history.Exec) []string {
 		content, _ := os.ReadFile(path) // then it mentions nothing
 		texts = append(texts, content)
 	}
-	found := lists.Filter(e.Env, func(variable string) bool {
-		name, _, _ := strings.Cut(variable, "=")
-		return isPortable(variable) && (compilerSetting.MatchString(name) || readByLibraries.MatchString(name) ||
-			slices.ContainsFunc(texts, func(text []byte) bool { return bytes.Contains(text, []byte(name)) }))
+	dir := cmp.Or(e.TypedIn, e.Dir)
+	settings := settingsIn(dir, e.Env)
+	texts = append(texts, mentionedInGit(dir, lists.Map(settings, nameOf)))
+	found := lists.Filter(settings, func(variable string) bool {
+		name := nameOf(variable)
+		return compilerSetting.MatchString(name) || readByLibraries.MatchString(name) ||
+			slices.ContainsFunc(texts, func(text []byte) bool { return bytes.Contains(text, []byte(name)) })
 	})
 	relevant.Store(key, found)
+	return found
+}
+
+// settingsIn returns the variables that mean the same in any clone of a directory.
+func settingsIn(dir string, variables []string) []string {
+	return lists.Filter(variables, func(variable string) bool { return isPortable(strings.Replace(variable, "="+dir+"/", "=", 1)) })
+}
+
+func nameOf(variable string) string {
+	name, _, _ := strings.Cut(variable, "=")
+	return name
+}
+
+// mentionedInGit returns a line for each mention of some names in the files that Git tracks below a
+// directory. It returns nothing outside a checkout.
+func mentionedInGit(dir string, names []string) []byte {
+	if len(names) == 0 {
+		return nil
+	}
+	grep := exec.Command("git", "-C", dir, "grep", "-I", "-h", "--only-matching", "--word-regexp", "--fixed-strings", "--no-color", "--no-line-number", "-f", "-")
+	grep.Stdin = strings.NewReader(strings.Join(names, "\n"))
+	found, _ := grep.Output() // it also fails if there is no mention
 	return found
 }

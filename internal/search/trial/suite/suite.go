@@ -94,7 +94,7 @@ func (c Command) exec() (e history.Exec, err error) {
 	if store, err := realPath(c.Store); err == nil && !strings.HasPrefix(e.Dir+"/", strings.TrimSuffix(store, "/")+"/") && resultsdir.Examine(store).Foreign == "" {
 		e.Hidden = store
 	}
-	setEnv(&e, slices.Concat(os.Environ(), lists.Filter(c.Settings, isPortable), []string{"PWD=" + e.Dir}))
+	setEnv(&e, slices.Concat(os.Environ(), settingsIn(e.Dir, c.Settings), []string{"PWD=" + e.Dir}))
 	return e, nil
 }
 
