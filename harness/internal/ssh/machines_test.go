@@ -84,14 +84,16 @@ func (l *lab) on(machine, script string) string {
 exec nsenter -t $p -n -m --pid=/proc/$p/ns/pid_for_children sh -c "$2"`, machine, script)
 }
 
-// state lists what a run could leave on the machines.
+// state lists what a run could leave on the machines. It sorts the processes by name, since they
+// include its own shell, whose ID differs each time.
 func (l *lab) state() string {
 	const script = `
 ip -br link | cut -d' ' -f1
 nft list tables
 grep -vxFf /run/inherited /proc/mounts | grep rift
 find /tmp /var/tmp /root /var/lib/rift /run/rift /run/netns -mindepth 1 -maxdepth 1 2>/dev/null
-grep -hv '^sshd' /proc/[0-9]*/comm 2>/dev/null
+processes=$(grep -hv '^sshd' /proc/[0-9]*/comm 2>/dev/null)
+echo "$processes" | sort
 [ -z "$DOCKER" ] || { docker ps -aq; docker images -aq; docker network ls -q; }`
 	state := l.sh(`ip -br link | cut -d' ' -f1`)
 	for _, name := range l.names {
@@ -112,9 +114,9 @@ func (l *lab) await(so func() bool) bool {
 // awaitClean waits until the machines are as before, and returns how long that took.
 func (l *lab) awaitClean() time.Duration {
 	l.Helper()
-	began := time.Now()
-	if !l.await(func() bool { return l.state() == l.before }) {
-		l.Fatalf("the machines have\n%s\nand had\n%s", l.state(), l.before)
+	began, state := time.Now(), ""
+	if !l.await(func() bool { state = l.state(); return state == l.before }) {
+		l.Fatalf("the machines have\n%s\nand had\n%s", state, l.before)
 	}
 	return time.Since(began).Round(time.Millisecond)
 }
