@@ -75,11 +75,10 @@ func (g gateways) Size(options map[string]string) int {
 
 // Launch returns how to start a node.
 func (g gateways) Launch(n harness.Node, all []harness.Node, t history.Test) (harness.Launch, error) {
-	members := withRole(all, memberRole)
 	if n.Role == gatewayRole {
-		return g.sharded.Node.launchGateway(n, t, "-cluster", addresses(members))
+		return g.sharded.Node.launchGateway(n, t, "-cluster", addresses(withRole(all, memberRole)))
 	}
-	return g.sharded.Node.Launch(n, members, t)
+	return g.sharded.Node.Launch(n, withRole(all, n.Role), t)
 }
 
 // Form waits until the members are a working cluster, and each gateway serves.

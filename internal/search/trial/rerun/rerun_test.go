@@ -247,7 +247,11 @@ func TestALineStaysWithinItsLimit(t *testing.T) {
 func TestAnotherBuildGetsANote(t *testing.T) {
 	named := Build{Files: "5be1c0", Release: "0.8.0", Commit: "1f0c5b6"}
 	for b, want := range map[Build]int{
-		named: 0, {"5be1c0", "dev", "1f0c5b6"}: 0, {"000000", "0.8.0", "1f0c5b6"}: 1, {"5be1c0", "0.8.0", "aaaaaaa"}: 1, {"000000", "0.9.0", ""}: 2,
+		named: 0,
+		{Files: "5be1c0", Release: "dev", Commit: "1f0c5b6"}:   0,
+		{Files: "000000", Release: "0.8.0", Commit: "1f0c5b6"}: 1,
+		{Files: "5be1c0", Release: "0.8.0", Commit: "aaaaaaa"}: 1,
+		{Files: "000000", Release: "0.9.0"}:                    2,
 	} {
 		if got := b.Differences(named, "kv"); len(got) != want {
 			t.Errorf("%s: got %q", b, got)
