@@ -95,7 +95,7 @@ func silencedClient(r *rand.Rand) blinding {
 	const folds = "if (applied >= folded + limit)"
 	wrong := fmt.Sprintf(`static int reads; if (op == GET && status == 200 && ++reads %% %d == 0) result->len = 0, put(result, "987654", 6); `, 15+r.IntN(15))
 	return blinding{
-		store: solo, test: test{"", "--workload register --nemesis none --time 3s --rate 100 --concurrency 2 --holds none"},
+		store: solo, test: test{"", "--workload register --time 3s --rate 100 --concurrency 2 --holds none"},
 		system: func(p *project) {
 			need.Program(p.T, "/usr/bin/python3")
 			p.write("client.py", carelessClient)

@@ -62,8 +62,10 @@ func TestAPassNeedsEvidenceAndAFailureTheSameGuarantee(t *testing.T) {
 func TestAClientWithoutCreateCanPass(t *testing.T) {
 	create := []byte("[null,1]")
 	run := &history.Run{History: history.History{
-		{Type: history.Invoke, F: "cas", Value: create}, {Index: 1, Type: history.Fail, F: "cas", Value: create, Error: lastwrite.ErrNoCreate.Error()},
-		{Index: 2, Type: history.Invoke, F: "cas", Value: []byte("[1,2]")}, {Index: 3, Type: history.OK, F: "cas", Value: []byte("[1,2]")},
+		{Type: history.Invoke, F: "cas", Value: create},
+		{Index: 1, Type: history.Fail, F: "cas", Value: create, Error: lastwrite.ErrNoCreate.Error()},
+		{Index: 2, Type: history.Invoke, F: "cas", Value: []byte("[1,2]")},
+		{Index: 3, Type: history.OK, F: "cas", Value: []byte("[1,2]")},
 	}}
 	if got, why := Judge(run, withStats(run), Want{}); got != tally.Passed {
 		t.Errorf("got %d: %s", got, why)
