@@ -24,7 +24,9 @@ const (
 func (s *Subject) needsAbsence() bool {
 	r := s.record
 	measured := r.Replication.HasLeader && r.Replication.Failover > 0 // a short run can repeat that
-	return s.hasAbsence && ledger.Lacks(r, ledger.Failover) && !measured && r.Counts.Valid+r.Counts.Invalid+r.Counts.Unknown > 0 && r.Turns[absenceSource] < absenceAttempts &&
+	owed := s.hasAbsence && ledger.Lacks(r, ledger.Failover) && !measured
+	anyFinished := r.Counts.Valid+r.Counts.Invalid+r.Counts.Unknown > 0
+	return owed && anyFinished && r.Turns[absenceSource] < absenceAttempts &&
 		!slices.ContainsFunc(r.Runs, func(r ledger.Run) bool {
 			return r.Source == absenceSource && (!r.Ended() || hasProbed(r))
 		})
